@@ -264,6 +264,14 @@ struct LoadDirective {
     12: optional i32 priority;               // of those that wait for a slot of the node, a higher one goes first
 }
 
+// The file set of an app's last load, in the store of a checkpoint.
+struct LoadedSet {
+    1: required string root;
+    2: required string cluster;
+    3: required string appName;
+    4: required string manifestDigest;       // of the partition, as the load has pinned it
+}
+
 // The member that gets it writes the rows of its partition, as they are now, into the file set <root>/<epoch>/<app> of a checkpoint.
 struct SaveOrder {
     1: i64 epoch;
@@ -273,6 +281,7 @@ struct SaveOrder {
     5: i32 attempt;                          // another one each time that a member is to begin
     6: optional i64 parentEpoch;             // a checkpoint beside it: only what has changed since need be written; absent: all rows
     10: optional bool paused;                // nothing is to be written for now; what is in the store stays
+    11: optional LoadedSet loaded;           // to go on from if there is no such checkpoint, or it is unfit
 }
 
 // The whole desired state of one partition, to each of its members and learners.

@@ -7,10 +7,13 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.hdfs.HdfsServer;
 import dev.sluice.bulkload.s3.S3Server;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockService;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -142,8 +145,20 @@ class FarStoreLoadTest {
                                 .manifests())
                         .anyMatch(manifest ->
                                 manifest.hasDeletionMarks() == service.type().equals("s3_service"));
+                // S1.5: the same holds for the small files of the load.
+                BlockStore store = stores.require(service.name());
+                assertThat(md5s(store, location).containsAll(md5s(store, new FileSetLocation(ROOT, "c", APP))))
+                        .isEqualTo(service.type().equals("s3_service"));
             }
         }
+    }
+
+    private static List<String> md5s(BlockStore store, FileSetLocation set) throws SourceException {
+        return new FileSetSource(store, set)
+                .readAll().manifests().stream()
+                        .flatMap(manifest -> manifest.files().stream())
+                        .map(SstFile::md5)
+                        .toList();
     }
 
     private LoadCluster cluster(BlockService service) throws IOException {

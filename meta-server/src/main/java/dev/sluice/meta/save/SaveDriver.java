@@ -113,9 +113,7 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
                 save.save.root(),
                 save.save.appName(),
                 save.writers.partition(gpid.partitionIndex()).attempt());
-        if (save.save.parentEpoch() != 0) {
-            order.setParentEpoch(save.save.parentEpoch());
-        }
+        SaveParents.addTo(order, leader.state(), save.save, gpid.partitionIndex());
         return Optional.of(save.save.isPaused() ? order.setPaused(true) : order);
     }
 

@@ -130,7 +130,7 @@ public final class SaveHandlers {
                 wallMs);
         return Decision.record(
                 started(ErrorCode.ERR_OK, "").setBackupId(epoch),
-                new SaveStarted(request.isFull() ? save : save.onTopOf(state.checkpointsOf(app.id()))));
+                new SaveStarted(request.isFull() ? save : SaveParents.choose(state, save)));
     }
 
     /** Why there are no checkpoints yet, in a cluster that is being upgraded. */

@@ -43,15 +43,14 @@ final class ScheduleRules {
         }
         long epoch = state.loads().nextTick(wallMs);
         String below = CheckpointDirectory.location("", epoch, app.name()).directory();
-        return Optional.of(Save.begun(
-                        appId,
-                        epoch,
-                        schedule.provider(),
-                        schedule.root(),
-                        schedule.place().replaceFirst("/$", "") + "/" + below,
-                        app.name(),
-                        wallMs)
-                .scheduled()
-                .onTopOf(checkpoints));
+        Save save = Save.begun(
+                appId,
+                epoch,
+                schedule.provider(),
+                schedule.root(),
+                schedule.place().replaceFirst("/$", "") + "/" + below,
+                app.name(),
+                wallMs);
+        return Optional.of(SaveParents.choose(state, save.scheduled()));
     }
 }

@@ -16,7 +16,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param bytes of its files, once it has ended
  * @param isScheduled a schedule wanted it
  * @param isPaused nothing is written for now
- * @param parentEpoch of an older checkpoint beside it, of which only the changes need be written; 0 if all rows are
+ * @param parentEpoch of an older checkpoint beside it, of which only the changes need be written; where there is none, the id of a load
+ *     from the same store, which is of the same clock; 0 if all rows are written
  */
 public record Save(
         int appId,
@@ -52,6 +53,11 @@ public record Save(
                 .findFirst()
                 .orElse(0);
         return with(endedAtMs, failure, rows, bytes, isScheduled, isPaused, parent);
+    }
+
+    /** The same on top of what that load has brought. */
+    public Save onTopOfLoad(long loadId) {
+        return with(endedAtMs, failure, rows, bytes, isScheduled, isPaused, loadId);
     }
 
     /** The same, wanted by a schedule. */

@@ -2,6 +2,8 @@ package dev.sluice.replica.save;
 
 import dev.sluice.bulkload.build.PartitionSink;
 import dev.sluice.bulkload.build.PartitionUpload;
+import dev.sluice.bulkload.build.PartitionUpload.Parent;
+import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
@@ -37,22 +39,56 @@ public record NodeSaves(BlockStores stores, TransferThrottle throttle, Clock clo
                 int partitionIndex,
                 Path directory,
                 StopSignal stop);
+
+        /**
+         * Begins a partition that takes over the files of a set that was loaded, and writes what differs from them.
+         *
+         * @param digest of the manifest that the partition has loaded
+         */
+        default PartitionSink openOnLoaded(
+                BlockStore store,
+                FileSetLocation location,
+                FileSetLocation loaded,
+                String digest,
+                int partitionIndex,
+                Path directory,
+                StopSignal stop)
+                throws UnfitParentException {
+            throw new UnfitParentException("loaded files are not taken over here");
+        }
     }
 
     /** Those of a server: rows become SST files. */
     public static NodeSaves uploading(BlockStores stores, TransferThrottle throttle, Clock clock, Executor threads) {
-        return new NodeSaves(
-                stores,
-                throttle,
-                clock,
-                threads,
-                (store, location, parent, partitionIndex, directory, stop) -> new PartitionUpload(
-                        store,
-                        location,
-                        parent.map(older -> new PartitionUpload.Parent(older, throttle, clock, stop)),
-                        partitionIndex,
-                        directory,
-                        new Patience(store, stop),
-                        clock.wallMs()));
+        return new NodeSaves(stores, throttle, clock, threads, new Uploads(throttle, clock));
+    }
+
+    private record Uploads(TransferThrottle throttle, Clock clock) implements Sinks {
+        @Override
+        public PartitionSink open(
+                BlockStore store,
+                FileSetLocation location,
+                Optional<FileSetLocation> parent,
+                int partitionIndex,
+                Path directory,
+                StopSignal stop) {
+            Optional<Parent> older = parent.map(set -> new Parent(set, throttle, clock, stop));
+            return new PartitionUpload(
+                    store, location, older, partitionIndex, directory, new Patience(store, stop), clock.wallMs());
+        }
+
+        @Override
+        public PartitionSink openOnLoaded(
+                BlockStore store,
+                FileSetLocation location,
+                FileSetLocation loaded,
+                String digest,
+                int partitionIndex,
+                Path directory,
+                StopSignal stop) {
+            Optional<Parent> older = Optional.of(new Parent(loaded, throttle, clock, stop, Optional.of(digest)));
+            return new PartitionUpload(
+                    store, location, older, partitionIndex, directory, new Patience(store, stop), clock.wallMs());
+        }
     }
 }

@@ -4,12 +4,14 @@ import dev.sluice.bulkload.build.PartitionSink;
 import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.wire.internal.LoadedSet;
 import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
@@ -120,29 +122,59 @@ final class SaveAttempt implements Runnable {
         }
     }
 
+    /** One way to bring the rows into a store. */
+    private interface Way {
+        PartitionSink open(BlockStore store) throws UnfitParentException;
+    }
+
+    /** In the first way that is fit, the cheapest first. */
     private void write() throws IOException, SourceException, StoppedException {
-        if (order.getParentEpoch() > 0) {
-            try {
-                write(Optional.of(location(order.getParentEpoch())));
-                return;
-            } catch (UnfitParentException e) {
-                LOG.info(
-                        "{}: all rows are written for checkpoint {}, not what has changed since {}: {}",
-                        gpid,
-                        order.getEpoch(),
-                        order.getParentEpoch(),
-                        e.getMessage());
-            }
+        long parent = order.getParentEpoch();
+        if (parent > 0 && tryToWrite("checkpoint " + parent, store -> open(store, Optional.of(location(parent))))) {
+            return;
         }
-        write(Optional.empty());
+        if (order.isSetLoaded() && tryToWrite("the set that was loaded", this::openOnLoaded)) {
+            return;
+        }
+        if (parent > 0 || order.isSetLoaded()) {
+            LOG.info("{}: all rows are written for checkpoint {}", gpid, order.getEpoch());
+        }
+        write(store -> open(store, Optional.empty()));
+    }
+
+    private boolean tryToWrite(String older, Way way) throws IOException, SourceException, StoppedException {
+        try {
+            write(way);
+            return true;
+        } catch (UnfitParentException e) {
+            LOG.info("{}: checkpoint {} takes nothing over from {}: {}", gpid, order.getEpoch(), older, e.getMessage());
+            return false;
+        }
+    }
+
+    private PartitionSink open(BlockStore store, Optional<FileSetLocation> parent) {
+        return node.sinks().open(store, location(order.getEpoch()), parent, gpid.partitionIndex(), directory, stop);
+    }
+
+    private PartitionSink openOnLoaded(BlockStore store) throws UnfitParentException {
+        LoadedSet set = order.getLoaded();
+        FileSetLocation loaded = new FileSetLocation(set.getRoot(), set.getCluster(), set.getAppName());
+        return node.sinks()
+                .openOnLoaded(
+                        store,
+                        location(order.getEpoch()),
+                        loaded,
+                        set.getManifestDigest(),
+                        gpid.partitionIndex(),
+                        directory,
+                        stop);
     }
 
     private FileSetLocation location(long epoch) {
         return CheckpointDirectory.location(order.getRoot(), epoch, order.getAppName());
     }
 
-    /** @param parent of which only the changes are written */
-    private void write(Optional<FileSetLocation> parent) throws IOException, SourceException, StoppedException {
+    private void write(Way way) throws IOException, SourceException, StoppedException {
         runBy(Thread.currentThread());
         stop.throwIfStopped();
         int expiryNow = StoredValue.expiryNow(node.clock().wallMs());
@@ -150,14 +182,7 @@ final class SaveAttempt implements Runnable {
         long bytes = 0;
         int unseen = 0;
         report = says(SavePhase.WRITING, 0, 0);
-        try (PartitionSink sink = node.sinks()
-                        .open(
-                                node.stores().require(order.getProviderName()),
-                                location(order.getEpoch()),
-                                parent,
-                                gpid.partitionIndex(),
-                                directory,
-                                stop);
+        try (PartitionSink sink = way.open(node.stores().require(order.getProviderName()));
                 EngineSnapshot.Cursor cursor = rows.cursorOfAll()) {
             try {
                 sink.begin(this::onTakenOver);

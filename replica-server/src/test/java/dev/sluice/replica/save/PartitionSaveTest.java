@@ -7,9 +7,11 @@ import dev.sluice.bulkload.build.PartitionSink;
 import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.testing.CrashableFileSystem;
@@ -17,6 +19,7 @@ import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.internal.LoadedSet;
 import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
@@ -52,8 +55,33 @@ final class PartitionSaveTest {
                     TransferThrottle.unlimited(time),
                     time,
                     waiting::add,
-                    (store, location, parent, index, directory, stop) -> new Sink(parent)),
+                    new Sinks()),
             () -> {});
+
+    private final class Sinks implements NodeSaves.Sinks {
+        @Override
+        public PartitionSink open(
+                BlockStore store,
+                FileSetLocation location,
+                Optional<FileSetLocation> parent,
+                int index,
+                Path directory,
+                StopSignal stop) {
+            return new Sink(parent);
+        }
+
+        @Override
+        public PartitionSink openOnLoaded(
+                BlockStore store,
+                FileSetLocation location,
+                FileSetLocation loaded,
+                String digest,
+                int index,
+                Path directory,
+                StopSignal stop) {
+            return new Sink(Optional.of(loaded));
+        }
+    }
 
     /** Keeps the keys. */
     private final class Sink implements PartitionSink {
@@ -142,6 +170,19 @@ final class PartitionSaveTest {
         assertThat(parents).containsExactly("root/5/app", "root/7/app", "none");
         assertThat(written).containsExactly("a", "a");
         assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+    }
+
+    @Test
+    void theLoadedSetIsTriedBehindTheCheckpointBeforeAndAllRowsLast() {
+        LoadedSet loaded = new LoadedSet("sets", "c", "app", "digest");
+        save.onOrder(order(7, 1).setLoaded(loaded), 0);
+        tick();
+        parentFault = "is gone";
+        save.onOrder(order(8, 1).setParentEpoch(7).setLoaded(loaded), 0);
+        tick();
+
+        assertThat(parents).containsExactly("sets/c/app", "root/7/app", "sets/c/app", "none");
+        assertThat(kept).isEqualTo(2);
     }
 
     /** What a new primary does not know was never acknowledged. */

@@ -45,6 +45,11 @@ final class ParentPartition {
         this.rowBytes = rowBytes(layers);
     }
 
+    /** One layer that is in the new one's place already. */
+    static ParentPartition of(List<SstFile> files, Layer layer) {
+        return new ParentPartition(files, List.of(layer));
+    }
+
     /** What is kept of that partition; fails if it does not say of all its rows which they are. */
     static ParentPartition read(FileSetSource source, int partitionIndex, Patience patience) throws IOException {
         BulkLoadInfo info = UploadedSet.read(patience, source::readInfo);
@@ -95,6 +100,13 @@ final class ParentPartition {
     void requireFewReplaced(long replacedBytes) throws UnfitParentException {
         if (replacedBytes > (BYTES_SHARE_MAX - 1) * rowBytes) {
             throw new UnfitParentException(replacedBytes + " of its " + rowBytes + " bytes, or more, have changed");
+        }
+    }
+
+    /** A first layer is to have most rows: all above it are written again whenever there are {@link #LAYERS_MAX}. */
+    void requireLargerThan(long newBytes) throws UnfitParentException {
+        if (newBytes > rowBytes) {
+            throw new UnfitParentException("its " + rowBytes + " bytes are less than half of the partition");
         }
     }
 

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionUpload implements PartitionSink {
     private final BlockStore store;
+    private final FileSetLocation location;
     private final int partitionIndex;
     private final Optional<Parent> parent;
     private final Path directory;
@@ -56,8 +57,19 @@ public final class PartitionUpload implements PartitionSink {
      * An older set in the same store, with as many partitions.
      *
      * @param throttle for what is read of it
+     * @param loadedDigest of the partition's manifest, if the set is one that was loaded; empty if it is a checkpoint of the app
      */
-    public record Parent(FileSetLocation location, TransferThrottle throttle, Clock clock, StopSignal stop) {}
+    public record Parent(
+            FileSetLocation location,
+            TransferThrottle throttle,
+            Clock clock,
+            StopSignal stop,
+            Optional<String> loadedDigest) {
+        /** A checkpoint of the app. */
+        public Parent(FileSetLocation location, TransferThrottle throttle, Clock clock, StopSignal stop) {
+            this(location, throttle, clock, stop, Optional.empty());
+        }
+    }
 
     /**
      * Begins a partition.
@@ -75,6 +87,7 @@ public final class PartitionUpload implements PartitionSink {
             Patience patience,
             long nowWallMs) {
         this.store = store;
+        this.location = location;
         this.parent = parent;
         this.partitionIndex = partitionIndex;
         this.patience = patience;
@@ -108,22 +121,44 @@ public final class PartitionUpload implements PartitionSink {
     }
 
     private void takeOver(Parent from, LongConsumer onTakenOver) throws IOException, StoppedException {
-        FileSetSource source = new FileSetSource(store, from.location());
-        PartitionCopies copies = new PartitionCopies(
-                source, new LocalFileSystem(), directory.resolve("parent"), from.clock(), from.throttle());
-        keptCopies = copies;
         try {
-            ParentPartition found = ParentPartition.read(source, partitionIndex, patience);
-            SstMerge foundKeys = found.keys(copies, partitionIndex, from.stop());
-            keptKeys = foundKeys;
-            changed = new ChangedRows(foundKeys, this::addChanged);
-            kept = found.linked(source, partitionIndex, set, buildName, onTakenOver);
+            kept = from.loadedDigest().isPresent()
+                    ? copyLoaded(from, from.loadedDigest().get(), onTakenOver)
+                    : linkCheckpoint(from, onTakenOver);
         } catch (UnfitParentException e) {
             throw e;
         } catch (IOException | SourceException | RuntimeException e) {
             from.stop().throwIfStopped();
             throw new UnfitParentException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    private ParentPartition linkCheckpoint(Parent from, LongConsumer onTakenOver)
+            throws IOException, SourceException, StoppedException {
+        FileSetSource source = new FileSetSource(store, from.location());
+        ParentPartition found = ParentPartition.read(source, partitionIndex, patience);
+        compareWith(found, source, from);
+        return found.linked(source, partitionIndex, set, buildName, onTakenOver);
+    }
+
+    private ParentPartition copyLoaded(Parent from, String digest, LongConsumer onTakenOver)
+            throws IOException, SourceException, StoppedException {
+        FileSetSource own = new FileSetSource(store, location);
+        try (PartitionWriter.Target loadedKeys =
+                writer(buildName + "-loaded-keys").open(partitionIndex)) {
+            ParentPartition copied = new LoadedPartition(from, own, partitionIndex, patience, directory, onTakenOver)
+                    .copy(digest, set, buildName, loadedKeys);
+            compareWith(copied, own, from);
+            return copied;
+        }
+    }
+
+    private void compareWith(ParentPartition older, FileSetSource source, Parent from)
+            throws IOException, SourceException, StoppedException {
+        keptCopies = new PartitionCopies(
+                source, new LocalFileSystem(), directory.resolve("parent"), from.clock(), from.throttle());
+        keptKeys = older.keys(keptCopies, partitionIndex, from.stop());
+        changed = new ChangedRows(keptKeys, this::addChanged);
     }
 
     private void addChanged(byte[] key, byte[] value, byte[] digest) throws IOException {
@@ -150,6 +185,9 @@ public final class PartitionUpload implements PartitionSink {
         }
         if (parent.isPresent()) {
             kept.requireFewReplaced(changed().replacedBytes());
+            if (parent.get().loadedDigest().isPresent()) {
+                kept.requireLargerThan(changedBytes);
+            }
         }
     }
 

@@ -50,6 +50,11 @@ public interface BlockStore extends AutoCloseable {
                 BlockStoreException.Kind.PERMANENT, from + ": the store does not copy files by itself");
     }
 
+    /** True if {@link #copy} costs less than writing the file anew: its bytes do not pass through this machine. */
+    default boolean copiesByItself() {
+        return false;
+    }
+
     /** Deletes a file; nothing happens if there is none. */
     void delete(String path) throws BlockStoreException;
 

@@ -81,6 +81,11 @@ public record PatientStore(BlockStore store, long ms) implements BlockStore {
     }
 
     @Override
+    public boolean copiesByItself() {
+        return store.copiesByItself();
+    }
+
+    @Override
     public void link(String from, String to) throws BlockStoreException {
         store.link(from, to);
     }

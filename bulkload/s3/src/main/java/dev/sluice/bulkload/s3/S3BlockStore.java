@@ -295,6 +295,11 @@ final class S3BlockStore implements BlockStore {
     }
 
     @Override
+    public boolean copiesByItself() {
+        return true;
+    }
+
+    @Override
     public void link(String from, String to) throws BlockStoreException {
         copy(from, to);
     }

@@ -98,6 +98,11 @@ public final class FaultyBlockStore implements BlockStore {
     }
 
     @Override
+    public boolean copiesByItself() {
+        return store.copiesByItself();
+    }
+
+    @Override
     public void link(String from, String to) throws BlockStoreException {
         ask("link", to);
         store.link(from, to);

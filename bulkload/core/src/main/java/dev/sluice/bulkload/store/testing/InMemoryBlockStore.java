@@ -120,6 +120,11 @@ public final class InMemoryBlockStore implements BlockStore {
     }
 
     @Override
+    public boolean copiesByItself() {
+        return true;
+    }
+
+    @Override
     public void link(String from, String to) throws BlockStoreException {
         copy(from, to);
     }
