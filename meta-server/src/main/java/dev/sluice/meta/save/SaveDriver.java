@@ -278,9 +278,10 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
         Save save = known.save;
         BulkLoadInfo info = new BulkLoadInfo(BulkLoadInfo.UNBOUND, save.appName(), app.partitionCount())
                 .withSavedApp(new SavedApp(save.epoch(), app.maxReplicaCount(), app.envs()));
+        String clusterId = leader.state().clusterId();
         storeThreads.apply(save.provider()).execute(() -> {
             try {
-                List<Manifest> manifests = set(save, known.stop).complete(info, digests);
+                List<Manifest> manifests = set(save, clusterId, known.stop).complete(info, digests);
                 long rows = manifests.stream()
                         .mapToLong(manifest -> manifest.rows().orElse(0))
                         .sum();
@@ -296,10 +297,10 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
         });
     }
 
-    private UploadedSet set(Save save, StopSignal stop) throws SourceException {
+    private UploadedSet set(Save save, String clusterId, StopSignal stop) throws SourceException {
         BlockStore store = stores.require(save.provider());
         FileSetLocation location = CheckpointDirectory.location(save.root(), save.epoch(), save.appName());
-        return new UploadedSet(store, location, new Patience(store, stop));
+        return new UploadedSet(store, location, new Patience(store, stop), clusterId);
     }
 
     /** Records it, and tries again until that is done: nothing else goes on before. What another leadership has begun is not its concern. */
@@ -343,9 +344,10 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
 
     /** Deletes what nobody needs, once the end is recorded. */
     private void tidy(Save save, Tidying tidying) {
+        String clusterId = leader.state().clusterId();
         storeThreads.apply(save.provider()).execute(() -> {
             try {
-                tidying.tidy(set(save, closing));
+                tidying.tidy(set(save, clusterId, closing));
             } catch (IOException | SourceException | RuntimeException e) {
                 LOG.warn(
                         "app {}: needless files of checkpoint {} could not all be deleted: {}",

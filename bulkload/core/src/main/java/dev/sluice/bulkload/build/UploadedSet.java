@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
  */
 public final class UploadedSet {
     private final FileSetLocation location;
+    private final String clusterId;
     private final FileSetSource source;
     private final Patience patience;
     private final SmallFiles files;
@@ -33,6 +34,15 @@ public final class UploadedSet {
 
     /** The set of that place, whatever is there of it yet. */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience) {
+        this(store, location, patience, "");
+    }
+
+    /**
+     * The same for a cluster that writes it. Another one may have begun in the same millisecond, and so in the same place: what that has
+     * completed is neither taken for this one's, nor deleted.
+     */
+    public UploadedSet(BlockStore store, FileSetLocation location, Patience patience, String clusterId) {
+        this.clusterId = clusterId;
         this.location = location;
         this.source = new FileSetSource(store, location);
         this.patience = patience;
@@ -74,13 +84,17 @@ public final class UploadedSet {
                     IntStream.range(0, manifests.size()).boxed().toList(),
                     i -> files.put(location.manifestPath(i), manifests.get(i).toJson()));
             try {
-                files.putNew(location.infoPath(), info.withManifests(manifests).toJson());
+                files.putNew(location.infoPath(), info.withManifests(manifests).toJsonBy(clusterId));
             } catch (IOException e) {
                 // The answer may have been lost, or somebody else was first.
                 if (!isThere()) {
                     throw e;
                 }
             }
+        }
+        if (isOfAnotherCluster()) {
+            throw new IOException(source.store().describe(location.directory())
+                    + " is a checkpoint of another cluster: give each cluster a directory of its own");
         }
         List<Manifest> there = readAll(read(source::readInfo).manifestDigests());
         requireFiles(there);
@@ -99,6 +113,14 @@ public final class UploadedSet {
                 }
             }
         }
+    }
+
+    private boolean isOfAnotherCluster() throws IOException {
+        if (clusterId.isEmpty() || !isThere()) {
+            return false;
+        }
+        String writer = read(source::readWriter);
+        return !writer.isEmpty() && !writer.equals(clusterId);
     }
 
     private boolean isThere() throws IOException {
@@ -136,8 +158,12 @@ public final class UploadedSet {
         });
     }
 
-    /** Deletes all that is there, the description first. */
+    /** Deletes all that is there, the description first; of another cluster's set only what is needless. */
     public void delete() throws IOException {
+        if (isOfAnotherCluster()) {
+            deleteNeedless();
+            return;
+        }
         files.delete(location.infoPath());
         List<Integer> partitions = patience.call(() -> source.store().list(location.directory())).stream()
                 .filter(name -> name.matches("0|[1-9][0-9]{0,8}"))

@@ -32,6 +32,7 @@ public record BulkLoadInfo(
     public static final int VALUE_VERSION = 1;
 
     private static final String SAVED_APP = "checkpoint";
+    private static final String WRITER = "written_by";
 
     /** What stands for the partition count of a set that takes the place of another, see {@link #toJsonInSwitch}. */
     private static final int IN_SWITCH = 0;
@@ -170,7 +171,17 @@ public record BulkLoadInfo(
 
     /** The file's content. */
     public byte[] toJson() {
-        return toJson(partitionCount);
+        return toJsonBy("");
+    }
+
+    /** The same with the id of the cluster that writes it, unless that is empty. It says nothing of the set, and copies need not keep it. */
+    public byte[] toJsonBy(String clusterId) {
+        return toJson(partitionCount, clusterId);
+    }
+
+    /** What {@link #toJsonBy} was given. */
+    public static String writerOf(String path, byte[] content) throws SourceException {
+        return SetJson.parse(path, content, BYTES_MAX).textOr(WRITER, "");
     }
 
     /**
@@ -181,10 +192,10 @@ public record BulkLoadInfo(
         if (manifestDigests.isEmpty()) {
             throw new IllegalStateException("a description without the digests of its manifests");
         }
-        return toJson(IN_SWITCH);
+        return toJson(IN_SWITCH, "");
     }
 
-    private byte[] toJson(int writtenPartitionCount) {
+    private byte[] toJson(int writtenPartitionCount, String clusterId) {
         ObjectNode json = SetJson.MAPPER.createObjectNode();
         json.put("app_id", appId);
         json.put("app_name", appName);
@@ -199,6 +210,9 @@ public record BulkLoadInfo(
                     json.putObject(SAVED_APP).put("epoch", app.epoch()).put("replicas", app.maxReplicaCount());
             app.envs().forEach(saved.putObject("envs")::put);
         });
+        if (!clusterId.isEmpty()) {
+            json.put(WRITER, clusterId);
+        }
         if (!signature.isEmpty()) {
             json.put("signature", signature);
         }

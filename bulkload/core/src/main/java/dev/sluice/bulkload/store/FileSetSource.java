@@ -31,6 +31,13 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
                 path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
     }
 
+    /** The id of the cluster that has written the description; empty if that does not say. */
+    public String readWriter() throws SourceException {
+        String path = location.infoPath();
+        return BulkLoadInfo.writerOf(
+                path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
+    }
+
     /** Reads the manifest of a partition, and refuses it if it is of another build than the description. */
     public Manifest readManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
         PartitionSource partition = partition(partitionIndex);

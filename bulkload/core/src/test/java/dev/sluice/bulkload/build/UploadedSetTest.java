@@ -82,6 +82,21 @@ final class UploadedSetTest {
     }
 
     @Test
+    void whatAnotherClusterHasCompletedIsNeitherTakenNorDeleted() throws Exception {
+        UploadedSet first = new UploadedSet(store, LOCATION, patience, "one");
+        UploadedSet second = new UploadedSet(store, LOCATION, patience, "other");
+        List<String> late = List.of(write(0, "c"), write(1, "d"));
+        List<Manifest> manifests = first.complete(info, List.of(write(0, "a"), write(1, "b")));
+
+        assertThatThrownBy(() -> second.complete(info, late)).hasMessageContaining("checkpoint of another cluster");
+        second.delete();
+
+        assertThat(first.complete(info, late)).isEqualTo(manifests);
+        first.delete();
+        assertThat(found().list()).isEmpty();
+    }
+
+    @Test
     void anUploadThatIsNotKeptLeavesNothing() throws Exception {
         try (PartitionUpload upload = begin(0)) {
             upload.begin();
