@@ -118,6 +118,11 @@ final class StartCheck {
         if (now.id() != app.id()) {
             throw new Refusal(ErrorCode.ERR_APP_NOT_EXIST, "app not existed is ");
         }
+        if (state.isGivenUp(source)) {
+            throw new Refusal(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "checkpoint " + source.cluster() + " is being deleted: load one that `checkpoints` lists as good");
+        }
         return new LoadPlan(
                 state.loads().nextTick(wallMs),
                 app.id(),

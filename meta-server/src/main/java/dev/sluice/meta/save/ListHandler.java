@@ -82,8 +82,11 @@ public final class ListHandler {
         }
         List<Where> known = request.getPlace().isEmpty() && app != null ? placesOf(state, app.id()) : List.of();
         return StoreQuestion.ask(
-                storeThreads.apply(StoreQuestion.threadsOf(
-                        stores, known.isEmpty() ? null : known.get(0).place.provider())),
+                StoreQuestion.threads(
+                        stores,
+                        storeThreads,
+                        request.getPlace(),
+                        known.isEmpty() ? null : known.get(0).place.provider()),
                 () -> page(
                         state,
                         request.getPlace().isEmpty()
@@ -156,7 +159,7 @@ public final class ListHandler {
                 .setAppName(entry.location().app())
                 .setPlace(store.describe(entry.location().directory()));
         FileSetLocation location = entry.location();
-        if (Retention.isGivenUp(state, new LoadSource("", location.root(), location.cluster(), location.app()))) {
+        if (state.isGivenUp(new LoadSource("", location.root(), location.cluster(), location.app()))) {
             return listed.setMessage("is being deleted");
         }
         if (!entry.isComplete()) {

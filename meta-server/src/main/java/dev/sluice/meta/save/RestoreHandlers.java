@@ -113,7 +113,7 @@ public final class RestoreHandlers {
 
     private CompletableFuture<CreateAppResponse> start(StartRestoreRequest request) {
         return StoreQuestion.ask(
-                storeThreads.apply(StoreQuestion.threadsOf(stores, request.getProviderName())),
+                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderName()),
                 () -> find(request),
                 found -> leader.submit((state, wallMs) -> decide(state, wallMs, request, found)),
                 RestoreHandlers::refused);
@@ -153,7 +153,7 @@ public final class RestoreHandlers {
         if (tooOld.isPresent()) {
             return Decision.reply(refused(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
         }
-        if (Retention.isGivenUp(state, found.source)) {
+        if (state.isGivenUp(found.source)) {
             return Decision.reply(refused(
                     ErrorCode.ERR_OBJECT_NOT_FOUND, "checkpoint " + found.source.cluster() + " is being deleted"));
         }

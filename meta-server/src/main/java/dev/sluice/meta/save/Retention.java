@@ -1,6 +1,5 @@
 package dev.sluice.meta.save;
 
-import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
@@ -46,7 +45,7 @@ final class Retention {
 
     private static Optional<String> findReader(MetaState state, Checkpoint checkpoint) {
         return state.loads().byApp().values().stream()
-                .filter(load -> isOf(checkpoint, load.plan().source()))
+                .filter(load -> checkpoint.isReadBy(load.plan().source()))
                 .filter(load -> isNeeded(state, load))
                 .map(load -> "app '" + state.requireApp(load.plan().appId()).name() + "' is being filled from it")
                 .findFirst();
@@ -56,18 +55,5 @@ final class Retention {
     private static boolean isNeeded(MetaState state, AppLoad load) {
         App app = state.requireApp(load.plan().appId());
         return load.phase().isLoading() || (app.isAvailable() && RestoredApps.isClosed(app));
-    }
-
-    /** Epochs are of one clock: the same one under another path is a copy, or the same place under another name. */
-    private static boolean isOf(Checkpoint checkpoint, LoadSource source) {
-        return source.cluster().equals(Long.toString(checkpoint.epoch()))
-                && source.app().equals(checkpoint.appName());
-    }
-
-    /** True if the files of that set are being deleted. */
-    static boolean isGivenUp(MetaState state, LoadSource source) {
-        return state.appCheckpoints().stream()
-                .flatMap(checkpoints -> checkpoints.made().stream())
-                .anyMatch(checkpoint -> checkpoint.isGivenUp() && isOf(checkpoint, source));
     }
 }

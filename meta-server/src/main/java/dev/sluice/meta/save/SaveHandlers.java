@@ -93,7 +93,7 @@ public final class SaveHandlers {
 
     private CompletableFuture<StartBackupAppResponse> start(StartBackupAppRequest request) {
         return StoreQuestion.ask(
-                storeThreads.apply(StoreQuestion.threadsOf(stores, request.getProviderType())),
+                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderType()),
                 () -> {
                     Place place = place(stores, request.getPlace(), request.getProviderType(), request.getBackupPath());
                     return new Target(place, stores.require(place.provider()));

@@ -65,7 +65,7 @@ public final class ScheduleHandlers {
             return leader.submit(decide(wanted, Optional.empty()));
         }
         return StoreQuestion.ask(
-                storeThreads.apply(StoreQuestion.threadsOf(stores, null)),
+                StoreQuestion.threads(stores, storeThreads, wanted.getPlace(), null),
                 () -> directory(stores, SaveHandlers.place(stores, wanted.getPlace(), null, null)),
                 directory -> leader.submit(decide(wanted, Optional.of(directory))),
                 SaveHandlers::changed);

@@ -25,6 +25,30 @@ final class StoreQuestion {
     }
 
     /**
+     * The threads of the store that a request names, by a place or else by its section. Shared threads only find out whose place it is,
+     * which touches no file: so a mount that hangs keeps none of them.
+     */
+    static Executor threads(
+            BlockStores stores,
+            Function<String, ? extends Executor> storeThreads,
+            @Nullable String place,
+            @Nullable String provider) {
+        if (place == null || place.isEmpty()) {
+            return storeThreads.apply(threadsOf(stores, provider));
+        }
+        return question -> storeThreads.apply(threadsOf(stores, null)).execute(() -> {
+            String found;
+            try {
+                found = stores.find(place).provider();
+            } catch (SourceException | RuntimeException e) {
+                question.run(); // it looks for the place too, and tells its client why there is none
+                return;
+            }
+            storeThreads.apply(found).execute(question);
+        });
+    }
+
+    /**
      * Asks on these threads, and goes on with what the store says.
      *
      * @param refuse makes the reply if the store refuses, or does not answer

@@ -1,5 +1,7 @@
 package dev.sluice.meta.state;
 
+import dev.sluice.bulkload.load.LoadSource;
+
 /**
  * A checkpoint of an app that this cluster has made, and may delete.
  *
@@ -30,6 +32,11 @@ public record Checkpoint(
                 save.endedAtMs(),
                 save.isScheduled(),
                 false);
+    }
+
+    /** Epochs are of one clock: the same one under another path is a copy, or the same place under another name. */
+    public boolean isReadBy(LoadSource source) {
+        return source.cluster().equals(Long.toString(epoch)) && source.app().equals(appName);
     }
 
     /** No schedule says any more how long it stays. */

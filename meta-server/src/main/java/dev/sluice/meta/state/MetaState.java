@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.Loads;
 import dev.sluice.common.Gpid;
@@ -212,6 +213,13 @@ public final class MetaState {
     /** Those that are remembered of an app, maybe none. */
     public AppCheckpoints checkpointsOf(int appId) {
         return appCheckpoints.getOrDefault(appId, AppCheckpoints.none(appId));
+    }
+
+    /** True if that set is a checkpoint whose files are being deleted. */
+    public boolean isGivenUp(LoadSource source) {
+        return appCheckpoints().stream()
+                .flatMap(ofApp -> ofApp.made().stream())
+                .anyMatch(checkpoint -> checkpoint.isGivenUp() && checkpoint.isReadBy(source));
     }
 
     /** The format version that the cluster writes. */

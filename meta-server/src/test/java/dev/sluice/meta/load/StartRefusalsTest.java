@@ -16,7 +16,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.load.StartCheck.Refusal;
 import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Save;
+import dev.sluice.meta.state.SaveRecord;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -67,6 +70,25 @@ class StartRefusalsTest {
                     "file_provider error: '" + root + "/../orders': cluster name '..' begins with a dot",
                     () -> StartCheck.of(state, request("..")).findSource(stores));
         }
+    }
+
+    @Test
+    void aCheckpointThatIsGivenUpWhileItsStoreIsAsked() throws Exception {
+        MetaState saved = withOrders(Map.of())
+                .replay(List.of(
+                        new ClusterRecord.FormatRaised(6),
+                        new SaveRecord.SaveStarted(Save.begun(1, 7, "local", "r", "r/7/orders", "orders", 7)),
+                        new SaveRecord.SaveEnded(1, 7, 8, "", 0, 0)));
+        MetaState givenUp = saved.replay(List.of(new SaveRecord.SavesGivenUp(1, List.of(7L))));
+        StartCheck check = StartCheck.of(saved, request("7"));
+        LoadOptions options = new LoadOptions("full", 2, 3, () -> 4);
+        LoadSource source = new LoadSource("local", "r", "7", "orders");
+
+        assertThat(check.plan(saved, 9, source, options).source()).isEqualTo(source);
+        assertRefused(
+                ErrorCode.ERR_OBJECT_NOT_FOUND,
+                "checkpoint 7 is being deleted: load one that `checkpoints` lists as good",
+                () -> check.plan(givenUp, 9, source, options));
     }
 
     /** The store takes its time, and the app may be changed meanwhile. */

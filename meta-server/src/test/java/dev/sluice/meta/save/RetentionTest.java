@@ -92,10 +92,8 @@ final class RetentionTest {
     void whatIsGivenUpIsNotGivenUpAgainAndNobodyReadsIt() {
         replay(new SavesGivenUp(USERS, List.of(1L)));
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L);
-        assertThat(Retention.isGivenUp(state, new LoadSource("local", "/b", "1", "users")))
-                .isTrue();
-        assertThat(Retention.isGivenUp(state, new LoadSource("local", "/b", "2", "users")))
-                .isFalse();
+        assertThat(state.isGivenUp(new LoadSource("local", "/b", "1", "users"))).isTrue();
+        assertThat(state.isGivenUp(new LoadSource("local", "/b", "2", "users"))).isFalse();
     }
 
     /** Members of an older release remember none: all begin with the same record. */
