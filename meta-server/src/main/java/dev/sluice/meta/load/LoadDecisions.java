@@ -91,7 +91,7 @@ final class LoadDecisions {
         }
         long nowMs = loop.nowMs();
         int partitions = leader.state().findApp(appId).map(App::partitionCount).orElse(0);
-        long pauseMs = Pace.pauseMs(ASK_MS, partitions);
+        long pauseMs = Pace.pauseAfterNewsMs(ASK_MS, partitions);
         long atMs = Math.max(nowMs, askedAtMs.getOrDefault(appId, nowMs - pauseMs) + pauseMs);
         askedAtMs.put(appId, atMs);
         loop.schedule(atMs - nowMs, () -> {

@@ -63,7 +63,7 @@ final class TurnsDriver {
                     .filter(load -> load.phase().isLoading())
                     .mapToInt(load -> load.partitions().size())
                     .sum();
-            loop.schedule(Math.max(0, lastMs + Pace.pauseMs(PAUSE_MS, partitions) - loop.nowMs()), () -> {
+            loop.schedule(Math.max(0, lastMs + Pace.pauseAfterNewsMs(PAUSE_MS, partitions) - loop.nowMs()), () -> {
                 planned = false;
                 give();
             });

@@ -51,7 +51,7 @@ public interface Engine extends ReadableRows, AutoCloseable {
     /**
      * Prepares a publish so that the critical step is short: hard-links the staged files beside the engine and reads their
      * indexes and filters into its cache (if they say where they come from), or for {@code replace} fills a hidden
-     * generation with them, or for a rollback looks whether the generation is kept; then flushes. Runs on a maintenance pool, may be repeated, and may be left out (then
+     * generation with them, or for a rollback looks whether the generation is kept; then flushes, if the publish would have to. Runs on a maintenance pool, may be repeated, and may be left out (then
      * {@link #publish} does it).
      */
     void preparePublish(Publish publish, List<Path> stagedFiles);

@@ -258,6 +258,11 @@ final class RocksDatabase implements AutoCloseable {
                 db.getAggregatedLongProperty("rocksdb.estimate-table-readers-mem"));
     }
 
+    boolean hasUnflushedRows(ColumnFamilyHandle family) throws RocksDBException {
+        return db.getLongProperty(family, "rocksdb.num-entries-active-mem-table") > 0
+                || db.getLongProperty(family, "rocksdb.num-entries-imm-mem-tables") > 0;
+    }
+
     boolean allowsBehind() {
         return settings.database().allowIngestBehind();
     }

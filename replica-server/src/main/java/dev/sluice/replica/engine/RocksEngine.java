@@ -234,7 +234,9 @@ final class RocksEngine implements Engine {
                     publishing.unlock();
                 }
                 // After the rest: an ingest stops writes to flush those that came in between.
-                flush();
+                if (publishWouldFlush()) {
+                    flush();
+                }
                 if (fillsLevel0) {
                     publishing.lock();
                     try {
@@ -248,6 +250,17 @@ final class RocksEngine implements Engine {
             throw failure(directory, "load " + publish.loadId() + " cannot be prepared", e);
         } finally {
             works.unpin();
+        }
+    }
+
+    /** Not where only numbers about the rows are in memory, as in an app that nobody writes to. */
+    private boolean publishWouldFlush() throws RocksDBException {
+        Generation target = generations.pinCurrent();
+        try {
+            return database.hasUnflushedRows(target.family())
+                    || database.readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId;
+        } finally {
+            target.pins().unpin();
         }
     }
 

@@ -252,6 +252,39 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
+    @Test
+    void aPreparationFlushesOnlyWhatThePublishWouldWaitFor() throws IOException {
+        try (Engine engine = open()) {
+            engine.apply(1, List.of());
+            List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
+            engine.preparePublish(publish(7), files);
+            assertThat(engine.durableDecree()).as("without a row").isZero();
+
+            engine.apply(2, List.of(put("a", "before")));
+            engine.preparePublish(publish(7), files);
+            assertThat(engine.durableDecree()).as("with one").isEqualTo(2);
+
+            engine.publish(3, publish(7), files);
+            engine.preparePublish(publish(8), List.of(stage("2", Map.of("a", "next"))));
+            assertThat(engine.durableDecree()).as("behind another load").isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aLoadIntoAnEngineThatWasNeverFlushedIsAppliedAgainAfterACrash() throws IOException {
+        List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
+        for (int run = 0; run < 2; run++) {
+            try (Engine engine = open()) {
+                assertThat(engine.appliedDecree()).isZero();
+                engine.preparePublish(publish(7), files);
+                engine.publish(1, publish(7), files);
+
+                assertThat(get(engine, "a")).isEqualTo("loaded");
+                assertThat(engine.size().tables()).isEqualTo(1);
+            }
+        }
+    }
+
     /** To set them writes a file. */
     @Test
     void aFewFilesLeaveTheLimitsOfLevel0AsTheyAre() throws IOException {

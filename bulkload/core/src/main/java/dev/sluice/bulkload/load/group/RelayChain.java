@@ -29,6 +29,9 @@ public record RelayChain(List<HostPort> members) {
     RelayChain after(long loadId, Map<HostPort, MemberReport> reports) {
         List<HostPort> next = new ArrayList<>(members);
         next.removeIf(member -> !takesPart(loadId, reports.get(member)));
+        if (next.size() == members.size() && next.size() == reports.size()) {
+            return this;
+        }
         reports.entrySet().stream()
                 .filter(each -> !next.contains(each.getKey()) && takesPart(loadId, each.getValue()))
                 // Of those that are heard of at once whoever has most comes first: the others need not wait for what it
