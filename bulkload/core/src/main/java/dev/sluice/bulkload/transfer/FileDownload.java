@@ -44,6 +44,9 @@ final class FileDownload {
 
     private static final int LOCAL_BUFFER_BYTES = 256 * 1024;
 
+    /** So the disk works while bytes are hashed, and no fsync of a log has to wait for all of a large file. */
+    private static final int BYTES_PER_SYNC = 4 * 1024 * 1024;
+
     private static final int NOT_FOUND_ATTEMPTS_MAX = 4;
     private static final int WRONG_FETCHES_MAX = 2;
 
@@ -63,6 +66,8 @@ final class FileDownload {
     private final MessageDigest digest = md5();
     /** Of what the digest has, and of what came by the relay. */
     private final CRC32C crc = new CRC32C();
+
+    private long unsyncedBytes;
 
     FileDownload(
             Downloader downloader,
@@ -216,8 +221,7 @@ final class FileDownload {
             int length = content.get().remaining();
             downloader.throttle.acquire(length, stop);
             crc.update(content.get().duplicate());
-            target.write(content.get(), written);
-            onWritten(length);
+            write(target, content.get(), written);
             meter.onRelayed(file, length);
             written += length;
         }
@@ -241,9 +245,16 @@ final class FileDownload {
         }
     }
 
-    private void onWritten(int bytes) {
+    private void write(FileSystem.File target, ByteBuffer content, long position) throws IOException {
+        int bytes = content.remaining();
+        target.write(content, position);
         claim.written(bytes);
         copy.onMoved(bytes);
+        unsyncedBytes += bytes;
+        if (unsyncedBytes >= BYTES_PER_SYNC) {
+            unsyncedBytes = 0;
+            target.sync();
+        }
     }
 
     private void resetHashes() {
@@ -341,7 +352,7 @@ final class FileDownload {
             if (opened == null) {
                 return written;
             }
-            ByteBuffer buffer = ByteBuffer.allocateDirect(LOCAL_BUFFER_BYTES);
+            ByteBuffer buffer = ByteBuffer.allocateDirect((int) Math.min(LOCAL_BUFFER_BYTES, file.size()));
             while (written < file.size()) {
                 int wanted = (int) Math.min(Math.min(LOCAL_BUFFER_BYTES, pieceBytes()), file.size() - written);
                 downloader.throttle.acquire(wanted, stop);
@@ -354,8 +365,7 @@ final class FileDownload {
                 if (hasToMatchMd5) {
                     digest.update(buffer.duplicate());
                 }
-                target.write(buffer, written);
-                onWritten(wanted);
+                write(target, buffer, written);
                 written += wanted;
             }
         }
@@ -398,8 +408,7 @@ final class FileDownload {
                 }
                 Piece piece = join(window.removeFirst());
                 try {
-                    target.write(ByteBuffer.wrap(piece.buffer, 0, piece.length), written);
-                    onWritten(piece.length);
+                    write(target, ByteBuffer.wrap(piece.buffer, 0, piece.length), written);
                     update(piece.buffer, piece.length);
                     written += piece.length;
                 } finally {
