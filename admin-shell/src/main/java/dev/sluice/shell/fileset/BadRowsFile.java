@@ -2,7 +2,7 @@ package dev.sluice.shell.fileset;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.bulkload.build.BadRow;
 import dev.sluice.bulkload.build.BadRowListener;
@@ -25,7 +25,6 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
     private static final int BEGINNING_BYTES = 64;
     private static final Path STANDARD_INPUT = Path.of("/dev/stdin");
 
-    private final ObjectMapper mapper = new ObjectMapper();
     private final @Nullable BufferedWriter out;
 
     private BadRowsFile(@Nullable BufferedWriter out) {
@@ -79,11 +78,12 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
     @Override
     public void onBadRow(BadRow row, byte[] text) throws IOException {
         if (out != null) {
-            ObjectNode line = mapper.createObjectNode()
+            ObjectNode line = JsonNodeFactory.instance
+                    .objectNode()
                     .put("line", row.line())
                     .put("reason", row.reason())
                     .put("row", new String(text, UTF_8));
-            out.write(mapper.writeValueAsString(line));
+            out.write(line.toString());
             out.newLine();
         }
     }

@@ -6,6 +6,8 @@ package dev.sluice.common.data;
  */
 public final class PartitionHash {
     private static final long POLYNOMIAL = 0x9a6c9329ac4bc9b5L;
+
+    /** For each byte what it adds to the hash; then the same if 1, 2 … 7 bytes follow it, so that eight are taken at once. */
     private static final long[] TABLE = table();
 
     private PartitionHash() {}
@@ -13,7 +15,15 @@ public final class PartitionHash {
     /** Hash of those bytes. */
     public static long of(byte[] bytes, int offset, int length) {
         long crc = -1L;
-        for (int i = offset; i < offset + length; i++) {
+        int i = offset;
+        for (; i <= offset + length - Long.BYTES; i += Long.BYTES) {
+            long next = 0;
+            for (int k = 0; k < Long.BYTES; k++) {
+                next ^= TABLE[256 * (Long.BYTES - 1 - k) + (((int) (crc >>> (8 * k)) ^ bytes[i + k]) & 0xff)];
+            }
+            crc = next;
+        }
+        for (; i < offset + length; i++) {
             crc = TABLE[(int) (crc ^ bytes[i]) & 0xff] ^ (crc >>> 8);
         }
         return ~crc;
@@ -38,13 +48,16 @@ public final class PartitionHash {
     }
 
     private static long[] table() {
-        long[] table = new long[256];
-        for (int i = 0; i < table.length; i++) {
+        long[] table = new long[256 * Long.BYTES];
+        for (int i = 0; i < 256; i++) {
             long r = i;
             for (int bit = 0; bit < 8; bit++) {
                 r = (r & 1) != 0 ? (r >>> 1) ^ POLYNOMIAL : r >>> 1;
             }
             table[i] = r;
+        }
+        for (int i = 256; i < table.length; i++) {
+            table[i] = table[(int) table[i - 256] & 0xff] ^ (table[i - 256] >>> 8);
         }
         return table;
     }

@@ -48,7 +48,13 @@ public record Columns(
                 ttlSeconds != null);
     }
 
+    /** Not by {@link #equals}, whose first call takes a tool 20 ms. */
     boolean isDefault() {
-        return equals(DEFAULTS);
+        return hashKey.equals(DEFAULTS.hashKey)
+                && sortKey.equals(DEFAULTS.sortKey)
+                && value.equals(DEFAULTS.value)
+                && ttlSeconds.equals(DEFAULTS.ttlSeconds)
+                && !isSortKeyRequired
+                && !isTtlRequired;
     }
 }

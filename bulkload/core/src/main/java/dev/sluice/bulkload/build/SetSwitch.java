@@ -13,6 +13,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.ParallelFiles;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -305,7 +306,7 @@ public final class SetSwitch {
             ParallelFiles.forEach(partitionsThere(), i -> {
                 Manifest manifest = i < manifests.size() ? manifests.get(i) : null;
                 Set<String> olderNames = older.names.getOrDefault(i, Set.of());
-                if (manifest != null && !read(source.partition(i)::readManifest).equals(Optional.of(manifest))) {
+                if (manifest != null && !isInPlace(i, manifest)) {
                     files.put(pathByDigest(info, i), manifest.toJson());
                     LOG.warn(
                             "{}: is of another build, which works at the same time; the set's own lies beside it",
@@ -336,6 +337,11 @@ public final class SetSwitch {
                     location.directory(),
                     e.getMessage());
         }
+    }
+
+    private boolean isInPlace(int partition, Manifest manifest) throws IOException {
+        Optional<Manifest> found = read(source.partition(partition)::readManifest);
+        return found.isPresent() && Arrays.equals(found.get().toJson(), manifest.toJson());
     }
 
     private boolean isNeedless(String name, @Nullable Manifest manifest, Set<String> olderNames) {

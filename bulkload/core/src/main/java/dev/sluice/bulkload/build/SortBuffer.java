@@ -310,7 +310,11 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         int length = RowBytes.valueLength(block, offset);
         if (file != null && RowBytes.isInFile(block, offset)) {
             byte[] value = new byte[length];
-            StoredValue.putHeader(value, 0, RowBytes.expireTs(block, offset));
+            int expireTs = RowBytes.expireTs(block, offset);
+            if (expireTs != StoredValue.NEVER) {
+                // The header of any other row is zeros.
+                StoredValue.putHeader(value, 0, expireTs);
+            }
             int header = StoredValue.HEADER_BYTES;
             file.copy(RowBytes.place(block, offset), value, header, length - header);
             return value;
