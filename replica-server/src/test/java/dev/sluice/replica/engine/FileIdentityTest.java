@@ -2,6 +2,8 @@ package dev.sluice.replica.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.sst.SstOptions;
+import dev.sluice.bulkload.sst.SstWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -17,6 +19,14 @@ class FileIdentityTest {
 
     @Test
     void aFileOfOurWriterSaysWhereItComesFrom() throws IOException {
+        try (SstWriter writer = new SstWriter(n -> parent.resolve("own.sst"), SstOptions.DEFAULTS)) {
+            writer.add(new byte[1], new byte[1]);
+            assertThat(FileIdentity.isIn(writer.finish().get(0))).isTrue();
+        }
+    }
+
+    @Test
+    void soDoesOneOfRocksDb() throws IOException {
         Path file = Ssts.write(parent.resolve("new.sst"), EngineContract.changes(Map.of("a", "1")));
         assertThat(FileIdentity.isIn(file)).isTrue();
     }

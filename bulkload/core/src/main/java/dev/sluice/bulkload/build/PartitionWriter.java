@@ -9,10 +9,15 @@ import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.zip.CRC32C;
 
 /** Writes the files of one partition. */
 final class PartitionWriter {
@@ -68,12 +73,17 @@ final class PartitionWriter {
         private final int partitionIndex;
         private final SstWriter writer;
         private final List<SstFile> files = new ArrayList<>();
+        private final MessageDigest md5 = SmallFiles.newMd5();
+        private final CRC32C crc = new CRC32C();
         private long rows;
 
         private Target(int partitionIndex) {
             this.partitionIndex = partitionIndex;
             Path local = directory.resolve("partition-" + partitionIndex);
-            this.writer = new SstWriter(n -> local.resolve(name(n).value()), sst);
+            this.writer = new SstWriter(n -> local.resolve(name(n).value()), sst, bytes -> {
+                crc.update(bytes.duplicate());
+                md5.update(bytes);
+            });
         }
 
         void add(byte[] key, byte[] value) throws IOException {
@@ -107,10 +117,16 @@ final class PartitionWriter {
         }
 
         private void putFinished() throws IOException {
-            while (files.size() < writer.finishedCount()) {
+            if (files.size() < writer.finishedCount()) {
                 int next = files.size();
-                SstFile file =
-                        set.put(partitionIndex, name(next), writer.finished(next), crc -> writer.facts(next, crc));
+                Path local = writer.finished(next);
+                SstFile file = new SstFile(
+                        name(next),
+                        Files.size(local),
+                        HexFormat.of().formatHex(md5.digest()),
+                        Optional.of(writer.facts(next, (int) crc.getValue())));
+                crc.reset();
+                set.put(partitionIndex, local, file);
                 files.add(file);
                 meter.onFileWritten(file.size());
             }

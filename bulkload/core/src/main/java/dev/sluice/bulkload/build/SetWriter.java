@@ -3,7 +3,6 @@ package dev.sluice.bulkload.build;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
-import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.BlockStore;
@@ -11,25 +10,16 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import dev.sluice.bulkload.store.Patience;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.IntFunction;
-import java.util.zip.CRC32C;
-import java.util.zip.Checksum;
 
 /**
  * Brings the files of a set into a store, under names that no other build has: so an older set stays whole meanwhile. What makes
  * them a set is {@link SetSwitch}.
  */
 final class SetWriter {
-    private static final int BUFFER_BYTES = 256 * 1024;
-
     private final BlockStore store;
     private final FileSetLocation location;
     private final Patience patience;
@@ -45,21 +35,13 @@ final class SetWriter {
         this.set = new SetSwitch(store, location, hasSidecars, patience, nowWallMs);
     }
 
-    /**
-     * Brings a file into the store. The local file is gone afterwards.
-     *
-     * @param facts of the file, given its CRC32C
-     */
-    SstFile put(int partitionIndex, SstFileName name, Path localFile, IntFunction<SstFacts> facts) throws IOException {
-        long size = Files.size(localFile);
-        CRC32C crc = new CRC32C();
-        String md5 = md5(localFile, crc);
-        String path = location.filePath(partitionIndex, name);
+    /** Brings a file into the store. The local file is gone afterwards. */
+    void put(int partitionIndex, Path localFile, SstFile file) throws IOException {
+        String path = location.filePath(partitionIndex, file.name());
         written.add(path);
         patience.run(() -> take(localFile, path));
-        files.putSidecar(path, md5, size);
+        files.putSidecar(path, file.md5(), file.size());
         Files.deleteIfExists(localFile);
-        return new SstFile(name, size, md5, Optional.of(facts.apply((int) crc.getValue())));
     }
 
     /** The same with a file that is in the store already, and stays there. */
@@ -121,18 +103,5 @@ final class SetWriter {
                     ? e
                     : new BlockStoreException(Kind.PERMANENT, String.valueOf(e.getMessage()), e);
         }
-    }
-
-    private static String md5(Path file, Checksum beside) throws IOException {
-        MessageDigest digest = SmallFiles.newMd5();
-        byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = Files.newInputStream(file)) {
-            int read;
-            while ((read = in.read(buffer)) > 0) {
-                digest.update(buffer, 0, read);
-                beside.update(buffer, 0, read);
-            }
-        }
-        return HexFormat.of().formatHex(digest.digest());
     }
 }

@@ -2,40 +2,26 @@ package dev.sluice.bulkload.sst;
 
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.bulkload.table.Codec;
+import dev.sluice.bulkload.table.TableWriter;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.file.LocalFileSystem;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.BlockBasedTableConfig;
-import org.rocksdb.BloomFilter;
-import org.rocksdb.CompressionType;
-import org.rocksdb.DataBlockIndexType;
-import org.rocksdb.EnvOptions;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileWriter;
 
 /**
  * Writes rows in ascending order of their keys into SST files, one after the other.
  *
- * <p>Owned by one thread. Closing it frees the native memory; files that are finished stay, one that is not is deleted.
+ * <p>Owned by one thread. A file that is finished is on the disk, and stays; one that is not is deleted when this is closed.
  */
 public final class SstWriter implements AutoCloseable {
-    static {
-        RocksDB.loadLibrary();
-    }
-
-    /** The format that RocksDB 8.5.3, which Pegasus has, can read. */
-    private static final int FORMAT_VERSION = 5;
-
-    /** The system is asked to write as it comes: all of a large file at once would hold up everybody's next fsync. */
-    private static final long BYTES_PER_SYNC = 1024 * 1024;
-
     /** As in the engine that takes the files; a smaller one makes their indexes larger, which an ingest reads. */
     private static final int BLOCK_BYTES_MAX = 16 * 1024;
 
@@ -44,16 +30,10 @@ public final class SstWriter implements AutoCloseable {
 
     private static final int BLOCK_BYTES_MIN = 4 * 1024;
 
-    private static final double FILTER_BITS_PER_KEY = 10;
-
-    /** The size on disk is asked for natively, so not after every row. */
-    private static final int ROW_BYTES_BETWEEN_SIZE_CHECKS = 64 * 1024;
-
     private final IntFunction<Path> paths;
     private final long targetBytes;
-    private final BloomFilter filter = new BloomFilter(FILTER_BITS_PER_KEY);
-    private final EnvOptions envOptions = new EnvOptions().setBytesPerSync(BYTES_PER_SYNC);
-    private final Options options = new Options();
+    private final Codec codec;
+    private final Consumer<ByteBuffer> onBytes;
     private final List<Path> finished = new ArrayList<>();
     private final List<SstFacts> factsOfFinished = new ArrayList<>();
     private byte[] firstKey = new byte[0];
@@ -62,56 +42,47 @@ public final class SstWriter implements AutoCloseable {
     private long rowsThatExpire;
     private long firstExpiry;
     private long lastExpiry;
-    private @Nullable SstFileWriter current;
-    private @Nullable Path currentPath;
-    private long uncheckedBytes;
+    private @Nullable OpenFile current;
+
+    private record OpenFile(Path path, DurableOutput out, TableWriter table) {}
 
     /** The n-th file, counted from 0, is written to the path that the function gives for n. */
     public SstWriter(IntFunction<Path> paths, SstOptions sstOptions) {
+        this(paths, sstOptions, bytes -> {});
+    }
+
+    /** @param onBytes sees all bytes of one file after the other; a call of {@link #add} that ends a file begins no other */
+    public SstWriter(IntFunction<Path> paths, SstOptions sstOptions, Consumer<ByteBuffer> onBytes) {
         this.paths = paths;
         this.targetBytes = sstOptions.targetBytes();
-        // Blocks with an index by hash are read by RocksDB 5.18 and later, so by every Pegasus of this format version.
-        options.setTableFormatConfig(new BlockBasedTableConfig()
-                .setFormatVersion(FORMAT_VERSION)
-                .setBlockSize(Math.max(BLOCK_BYTES_MIN, Math.min(BLOCK_BYTES_MAX, targetBytes / BLOCKS_OF_SMALL_FILE)))
-                .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-                .setFilterPolicy(filter));
-        options.setCompressionType(
-                switch (sstOptions.compression()) {
-                    case NONE -> CompressionType.NO_COMPRESSION;
-                    case LZ4 -> CompressionType.LZ4_COMPRESSION;
-                    case ZSTD -> CompressionType.ZSTD_COMPRESSION;
-                });
+        this.onBytes = onBytes;
+        this.codec = switch (sstOptions.compression()) {
+            case NONE -> Codec.NONE;
+            case LZ4 -> Codec.LZ4;
+            case ZSTD -> Codec.ZSTD;
+        };
     }
 
     /** Adds a row. Its key must be greater than the one before, and stay as it is. */
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
+        OpenFile file = current == null ? begin(storedKey) : current;
         try {
-            SstFileWriter writer = current == null ? begin() : current;
-            writer.put(storedKey, storedValue);
-            if (rows++ == 0) {
-                firstKey = storedKey;
-            }
-            lastKey = storedKey;
-            noteExpiry(storedValue);
-            uncheckedBytes += storedKey.length + storedValue.length;
-            if (uncheckedBytes >= Math.min(targetBytes, ROW_BYTES_BETWEEN_SIZE_CHECKS)) {
-                uncheckedBytes = 0;
-                if (writer.fileSize() >= targetBytes) {
-                    end();
-                }
-            }
-        } catch (RocksDBException e) {
-            throw failure(e);
+            file.table.add(storedKey, storedValue);
+        } catch (IOException e) {
+            throw failure(file, e);
+        }
+        rows++;
+        lastKey = storedKey;
+        noteExpiry(storedValue);
+        if (file.table.bytes() >= targetBytes) {
+            end(file);
         }
     }
 
     /** Ends the last file and returns all of them in order. Empty if there was no row. */
     public List<Path> finish() throws IOException {
-        try {
-            end();
-        } catch (RocksDBException e) {
-            throw failure(e);
+        if (current != null) {
+            end(current);
         }
         return List.copyOf(finished);
     }
@@ -133,47 +104,44 @@ public final class SstWriter implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (current != null) {
-            current.close();
-            current = null;
+        OpenFile file = current;
+        current = null;
+        if (file != null) {
+            try (DurableOutput ignored = file.out) {
+                Files.deleteIfExists(file.path);
+            }
         }
-        if (currentPath != null) {
-            Files.deleteIfExists(currentPath);
-            currentPath = null;
-        }
-        options.close();
-        envOptions.close();
-        filter.close();
     }
 
-    private SstFileWriter begin() throws RocksDBException, IOException {
+    private OpenFile begin(byte[] key) throws IOException {
         Path path = paths.apply(finished.size());
         Path parent = path.getParent();
         if (parent != null) {
             Files.createDirectories(parent);
         }
-        SstFileWriter writer = new SstFileWriter(envOptions, options);
-        current = writer;
-        currentPath = path;
-        uncheckedBytes = 0;
-        writer.open(path.toString());
-        return writer;
+        Files.deleteIfExists(path);
+        DurableOutput out = new DurableOutput(new LocalFileSystem().create(path), onBytes);
+        int blockBytes = (int) Math.max(BLOCK_BYTES_MIN, Math.min(BLOCK_BYTES_MAX, targetBytes / BLOCKS_OF_SMALL_FILE));
+        current = new OpenFile(path, out, new TableWriter(out, codec, blockBytes));
+        firstKey = key;
+        return current;
     }
 
-    private void end() throws RocksDBException {
-        if (current != null && currentPath != null) {
-            current.finish();
-            current.close();
-            current = null;
-            finished.add(currentPath);
-            factsOfFinished.add(new SstFacts(
-                    rows, 0, SstFacts.text(firstKey), SstFacts.text(lastKey), rowsThatExpire, firstExpiry, lastExpiry));
-            rows = 0;
-            rowsThatExpire = 0;
-            firstExpiry = 0;
-            lastExpiry = 0;
-            currentPath = null;
+    private void end(OpenFile file) throws IOException {
+        try (DurableOutput out = file.out) {
+            file.table.finish();
+            out.finish();
+        } catch (IOException e) {
+            throw failure(file, e);
         }
+        current = null;
+        finished.add(file.path);
+        factsOfFinished.add(new SstFacts(
+                rows, 0, SstFacts.text(firstKey), SstFacts.text(lastKey), rowsThatExpire, firstExpiry, lastExpiry));
+        rows = 0;
+        rowsThatExpire = 0;
+        firstExpiry = 0;
+        lastExpiry = 0;
     }
 
     private void noteExpiry(byte[] storedValue) {
@@ -186,7 +154,7 @@ public final class SstWriter implements AutoCloseable {
         }
     }
 
-    private IOException failure(RocksDBException e) {
-        return new IOException(currentPath + ": " + e.getMessage(), e);
+    private static IOException failure(OpenFile file, IOException e) {
+        return new IOException(file.path + ": " + (e.getMessage() == null ? e : e.getMessage()), e);
     }
 }

@@ -17,9 +17,7 @@ final class RowChecker {
     private final int partitionIndex;
     private final int partitionCount;
     private final long timetagUsMax;
-    private final ByteBuffer valueHeader = ByteBuffer.allocateDirect(StoredValue.HEADER_BYTES);
-    private ByteBuffer keyBuffer = ByteBuffer.allocateDirect(FIRST_KEY_BYTES);
-    private byte[] key = new byte[FIRST_KEY_BYTES];
+    private byte[] key = {};
     private byte[] previous = new byte[FIRST_KEY_BYTES];
     private int keyLength;
     private int previousLength = -1;
@@ -32,32 +30,25 @@ final class RowChecker {
         this.timetagUsMax = Timetag.usMax(request.nowWallMs());
     }
 
-    /** Looks at the row on which the source stands. */
-    void check(RowSource row) throws SourceException {
-        takeKey(row);
+    /**
+     * Looks at the next row.
+     *
+     * @param keyArray begins with its key
+     * @param valueArray has its value at the offset, or the header of it at least
+     */
+    void check(byte[] keyArray, int keyBytes, byte[] valueArray, int valueOffset, int valueBytes)
+            throws SourceException {
+        key = keyArray;
+        keyLength = keyBytes;
         requireOrder();
         requirePartition();
-        requireValue(row);
+        requireValue(valueArray, valueOffset, valueBytes);
         rows++;
-        swap();
+        keepKey();
     }
 
     long rows() {
         return rows;
-    }
-
-    private void takeKey(RowSource row) {
-        keyBuffer.clear();
-        keyLength = row.key(keyBuffer);
-        if (keyLength > keyBuffer.capacity()) {
-            int capacity = Math.max(keyLength, 2 * keyBuffer.capacity());
-            keyBuffer = ByteBuffer.allocateDirect(capacity);
-            keyLength = row.key(keyBuffer);
-        }
-        if (keyLength > key.length) {
-            key = new byte[keyBuffer.capacity()];
-        }
-        keyBuffer.get(0, key, 0, keyLength);
     }
 
     private void requireOrder() throws SourceException {
@@ -94,35 +85,25 @@ final class RowChecker {
         }
     }
 
-    private void requireValue(RowSource row) throws SourceException {
-        valueHeader.clear();
-        int length = row.value(valueHeader);
+    private void requireValue(byte[] bytes, int offset, int length) throws SourceException {
         if (length < StoredValue.HEADER_BYTES) {
             throw fault("has a value of " + length + " bytes, shorter than the header of value version 1");
         }
-        long timetag = valueHeader.getLong(Integer.BYTES);
+        long timetag = ByteBuffer.wrap(bytes).getLong(offset + Integer.BYTES);
         if (!Timetag.isOne(timetag, timetagUsMax)) {
             throw fault(Timetag.problem(timetag));
         }
     }
 
-    private void swap() {
-        byte[] free = previous;
-        previous = key;
+    private void keepKey() {
+        if (keyLength > previous.length) {
+            previous = new byte[key.length];
+        }
+        System.arraycopy(key, 0, previous, 0, keyLength);
         previousLength = keyLength;
-        key = free;
     }
 
     private SourceException fault(String reason) {
         return SourceException.damaged(path, "row " + (rows + 1) + ": " + KeyText.of(key, keyLength) + " " + reason);
-    }
-
-    /** The current row of a file. */
-    interface RowSource {
-        /** Copies as much of the key as fits into the direct buffer, from its beginning, and returns its length. */
-        int key(ByteBuffer target);
-
-        /** The same with the value. */
-        int value(ByteBuffer target);
     }
 }

@@ -3,11 +3,18 @@ package dev.sluice.bulkload.verify;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.sst.SstContent;
+import dev.sluice.bulkload.table.TableRows;
+import dev.sluice.bulkload.table.UnusualTableException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.file.LocalFileSystem;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -16,6 +23,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.TableProperties;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Looks into one SST file. */
 final class SstInspector {
@@ -23,6 +32,9 @@ final class SstInspector {
         RocksDB.loadLibrary();
     }
 
+    private static final Logger LOG = LoggerFactory.getLogger(SstInspector.class);
+
+    private static final int FIRST_KEY_BYTES = 4 * 1024;
     private static final int ROWS_BETWEEN_STOP_CHECKS = 4096;
     private static final long READ_AHEAD_BYTES = 2L * 1024 * 1024;
 
@@ -49,7 +61,12 @@ final class SstInspector {
                     SstFileReaderIterator rows = reader.newIterator(readOptions)) {
                 long count = 0;
                 if (request.mode() == VerifyMode.FULL) {
-                    count = checkRows(name, request, rows, stop, onRows);
+                    OptionalLong own = TableRows.canRead(properties.getUserCollectedProperties())
+                            ? checkOwnRows(path, new RowChecker(name, request), stop, onRows)
+                            : OptionalLong.empty();
+                    count = own.isPresent()
+                            ? own.getAsLong()
+                            : checkRows(rows, new RowChecker(name, request), stop, onRows);
                     if (count != properties.getNumEntries()) {
                         throw SourceException.damaged(
                                 name,
@@ -61,26 +78,48 @@ final class SstInspector {
             }
         } catch (RocksDBException e) {
             throw SstContent.fault(name, e);
+        } catch (IOException e) {
+            throw SourceException.ofNode(name, e);
         }
     }
 
-    private static long checkRows(
-            String name, VerifyRequest request, SstFileReaderIterator rows, StopSignal stop, LongConsumer onRows)
-            throws SourceException, StoppedException, RocksDBException {
-        RowChecker checker = new RowChecker(name, request);
-        RowChecker.RowSource current = new RowChecker.RowSource() {
-            @Override
-            public int key(ByteBuffer target) {
-                return rows.key(target);
+    /** The quick way, for files of our own writer. Empty if RocksDB has to read this one. */
+    private static OptionalLong checkOwnRows(Path path, RowChecker checker, StopSignal stop, LongConsumer onRows)
+            throws SourceException, StoppedException, IOException {
+        try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {
+            TableRows rows = new TableRows(file);
+            long told = 0;
+            while (rows.nextBlock()) {
+                stop.throwIfStopped();
+                checkBlock(rows, checker);
+                if (checker.rows() - told >= ROWS_BETWEEN_STOP_CHECKS) {
+                    told = checker.rows();
+                    onRows.accept(told);
+                }
             }
+            return OptionalLong.of(checker.rows());
+        } catch (UnusualTableException e) {
+            LOG.debug("{}: is read by RocksDB: {}", path, e.getMessage());
+            return OptionalLong.empty();
+        }
+    }
 
-            @Override
-            public int value(ByteBuffer target) {
-                return rows.value(target);
-            }
-        };
+    private static void checkBlock(TableRows rows, RowChecker checker) throws SourceException, UnusualTableException {
+        while (rows.nextRow()) {
+            checker.check(rows.keyArray(), rows.keyLength(), rows.valueArray(), rows.valueOffset(), rows.valueLength());
+        }
+    }
+
+    private static long checkRows(SstFileReaderIterator rows, RowChecker checker, StopSignal stop, LongConsumer onRows)
+            throws SourceException, StoppedException, RocksDBException {
+        ByteBuffer key = ByteBuffer.allocate(FIRST_KEY_BYTES);
+        ByteBuffer header = ByteBuffer.allocate(StoredValue.HEADER_BYTES);
         for (rows.seekToFirst(); rows.isValid(); rows.next()) {
-            checker.check(current);
+            int keyLength = rows.key(key.clear());
+            if (keyLength > key.capacity()) {
+                key = ByteBuffer.wrap(rows.key());
+            }
+            checker.check(key.array(), keyLength, header.array(), 0, rows.value(header.clear()));
             if (checker.rows() % ROWS_BETWEEN_STOP_CHECKS == 0) {
                 stop.throwIfStopped();
                 onRows.accept(checker.rows());

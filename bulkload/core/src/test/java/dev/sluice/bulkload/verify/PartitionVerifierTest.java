@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,23 @@ class PartitionVerifierTest {
                 .isInstanceOf(SourceException.class)
                 .hasMessageContaining("1.sst: row 1: key ")
                 .hasMessageContaining("belongs to partition 0 of 4, not to 1");
+    }
+
+    /** Which only RocksDB unpacks; the first block cannot be compressed. */
+    @Test
+    void rowsInBlocksOfZstdAreCheckedAsWell() throws Exception {
+        Path path = directory.resolve("1.sst");
+        byte[] noise = new byte[20_000];
+        new Random(1).nextBytes(noise);
+        try (SstWriter writer = new SstWriter(n -> path, new SstOptions(1 << 20, SstOptions.Compression.ZSTD))) {
+            writer.add(StoredKey.of(new byte[1], new byte[0]), StoredValue.of(0, 0, noise));
+            writer.add(StoredKey.of(new byte[60_000], new byte[0]), VALUE);
+            writer.add(StoredKey.of(new byte[60_000], new byte[1]), new byte[11]);
+            writer.finish();
+        }
+        list("1.sst", Files.readAllBytes(path));
+
+        assertRefused("1.sst: row 3: ");
     }
 
     @Test

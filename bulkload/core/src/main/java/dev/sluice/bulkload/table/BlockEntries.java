@@ -1,0 +1,59 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.UnusualTableException.require;
+
+/** Walks the entries of one block after the other. */
+final class BlockEntries {
+    private final ByteSink key = new ByteSink();
+    private ByteSource entries = new ByteSource(new byte[0], 0, 0);
+    private int valueOffset;
+
+    /** Stands before the first entry of that block. */
+    void begin(ByteSource block) throws UnusualTableException {
+        byte[] bytes = block.array();
+        int length = block.remaining();
+        int end = block.position() + length;
+        require(length > 2 * Integer.BYTES, "a block is empty");
+        int restarts = ByteSource.intAt(bytes, end - Integer.BYTES);
+        long behindEntries = Integer.BYTES;
+        if ((restarts & TableFormat.HAS_BUCKETS) != 0 && length <= TableFormat.BLOCK_WITH_BUCKETS_BYTES_MAX) {
+            restarts &= ~TableFormat.HAS_BUCKETS;
+            behindEntries += Short.BYTES + (ByteSource.intAt(bytes, end - Integer.BYTES - Short.BYTES) & 0xffff);
+        }
+        behindEntries += (long) restarts * Integer.BYTES;
+        require(restarts > 0 && behindEntries < length, "a block has no room for its restarts");
+        require(ByteSource.intAt(bytes, end - (int) behindEntries) == 0, "a block does not begin with a restart");
+        entries = new ByteSource(bytes, block.position(), length - (int) behindEntries);
+        key.cut(0);
+    }
+
+    boolean hasNext() {
+        return entries.remaining() > 0;
+    }
+
+    void next() throws UnusualTableException {
+        long shared = entries.varint();
+        long own = entries.varint();
+        long valueLength = entries.varint();
+        require(shared <= key.length(), "a key shares more than the one before it has");
+        key.cut((int) shared).put(entries.array(), entries.skip(own), (int) own);
+        valueOffset = entries.skip(valueLength);
+    }
+
+    ByteSink key() {
+        return key;
+    }
+
+    /** Has the value. */
+    byte[] array() {
+        return entries.array();
+    }
+
+    int valueOffset() {
+        return valueOffset;
+    }
+
+    int valueLength() {
+        return entries.position() - valueOffset;
+    }
+}

@@ -1,0 +1,84 @@
+package dev.sluice.bulkload.table;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import net.jpountz.xxhash.XXHash64;
+import net.jpountz.xxhash.XXHashFactory;
+
+/** Puts blocks behind each other, each compressed if that pays, and with its checksum. */
+final class BlockOutput {
+    private static final XXHash64 CHECKSUM = XXHashFactory.fastestInstance().hash64();
+
+    /** Still in the processor's cache when it is hashed and written. */
+    private static final int WRITE_BYTES = 128 * 1024;
+
+    /** A block that compression does not make an eighth shorter is stored as it is: it is read more quickly so. */
+    private static final int BYTES_PER_SAVED_BYTE = 8;
+
+    /** After so many such blocks in a row only one in {@link #BLOCKS_PER_TRY} is tried, until it pays again. */
+    private static final int VAIN_TRIES_MAX = 32;
+
+    private static final int BLOCKS_PER_TRY = 8;
+
+    private final OutputStream out;
+    private final ByteSink buffer = new ByteSink();
+    private long written;
+    private long plainInARow;
+
+    BlockOutput(OutputStream out) {
+        this.out = out;
+    }
+
+    /** Where the next block begins. */
+    long position() {
+        return written + buffer.length();
+    }
+
+    /** Returns its place as a file names it: offset and length. */
+    byte[] add(ByteSink block, Codec codec) throws IOException {
+        int from = buffer.length();
+        Codec used = store(block, codec);
+        int length = buffer.length() - from;
+        byte[] place =
+                new ByteSink().putVarint(written + from).putVarint(length).toArray();
+        buffer.putFixed(used.number, 1);
+        buffer.putFixed(CHECKSUM.hash(buffer.array(), from, length + 1, 0), Integer.BYTES);
+        if (buffer.length() >= WRITE_BYTES) {
+            writeWholePieces();
+        }
+        return place;
+    }
+
+    /** Writes all that is left, and these last bytes. */
+    void finish(byte[] footer) throws IOException {
+        buffer.put(footer, 0, footer.length);
+        writeWholePieces();
+        out.write(buffer.array(), 0, buffer.length());
+    }
+
+    private Codec store(ByteSink block, Codec codec) {
+        if (codec != Codec.NONE && (plainInARow < VAIN_TRIES_MAX || plainInARow % BLOCKS_PER_TRY == 0)) {
+            int from = buffer.length();
+            codec.compress(block, buffer);
+            if (buffer.length() - from < block.length() - block.length() / BYTES_PER_SAVED_BYTE) {
+                plainInARow = 0;
+                return codec;
+            }
+            buffer.cut(from);
+        }
+        plainInARow++;
+        Codec.NONE.compress(block, buffer);
+        return Codec.NONE;
+    }
+
+    /** A system takes whole pages for less, and has none to write twice. */
+    private void writeWholePieces() throws IOException {
+        int rest = buffer.length() % WRITE_BYTES;
+        int whole = buffer.length() - rest;
+        for (int at = 0; at < whole; at += WRITE_BYTES) {
+            out.write(buffer.array(), at, WRITE_BYTES);
+        }
+        written += whole;
+        buffer.cut(0).put(buffer.array(), whole, rest);
+    }
+}

@@ -1,0 +1,58 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.UnusualTableException.require;
+
+/** A part of an array that is read from its beginning, and never beyond its end. */
+final class ByteSource {
+    private final byte[] bytes;
+    private final int end;
+    private int position;
+
+    ByteSource(byte[] bytes, int from, int length) {
+        this.bytes = bytes;
+        this.position = from;
+        this.end = from + length;
+    }
+
+    static int intAt(byte[] bytes, int at) {
+        return (bytes[at] & 0xff) | (bytes[at + 1] & 0xff) << 8 | (bytes[at + 2] & 0xff) << 16 | bytes[at + 3] << 24;
+    }
+
+    byte[] array() {
+        return bytes;
+    }
+
+    int position() {
+        return position;
+    }
+
+    int remaining() {
+        return end - position;
+    }
+
+    /** Passes so many bytes, and returns where they begin. */
+    int skip(long count) throws UnusualTableException {
+        require(count <= remaining(), "a length leads out of its block");
+        int from = position;
+        position += (int) count;
+        return from;
+    }
+
+    /** Never negative. */
+    long varint() throws UnusualTableException {
+        int first = bytes[skip(1)];
+        return first >= 0 ? first : restOfVarint(first & 0x7f);
+    }
+
+    private long restOfVarint(long lowest) throws UnusualTableException {
+        long number = lowest;
+        for (int shift = 7; ; shift += 7) {
+            int next = bytes[skip(1)];
+            require(next != 0 && shift < Long.SIZE - 7, "a number is too long");
+            number |= (next & 0x7fL) << shift;
+            if (next > 0) {
+                return number;
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package dev.sluice.bulkload.table;
+
+import java.util.Arrays;
+
+/**
+ * A block of rows. A key leaves out the beginning that it shares with the one before, except at a restart. Behind the rows stand the places
+ * of the restarts, and buckets that tell by the hash of a key at which restart to look for it.
+ */
+final class DataBlock {
+    private static final int ROWS_PER_RESTART = 16;
+    private static final byte[] KEY_SUFFIX =
+            new ByteSink().putFixed(TableFormat.KEY_SUFFIX, Long.BYTES).toArray();
+
+    // A bucket has the number of a restart, or one of these.
+    private static final int SEVERAL = 254;
+    private static final int EMPTY = 255;
+
+    private final ByteSink bytes = new ByteSink();
+    private final ByteSink restarts = new ByteSink();
+    private int[] hashes = new int[ROWS_PER_RESTART];
+    private int rows;
+
+    /** @param common how many of its first bytes the key before has too */
+    void add(byte[] key, int common, byte[] value) {
+        int shared = common;
+        if (rows % ROWS_PER_RESTART == 0) {
+            restart();
+            shared = 0;
+        }
+        hashes[rows++] = KeyHash.forBucket(key);
+        int own = key.length - shared;
+        bytes.putVarint(shared).putVarint((long) own + KEY_SUFFIX.length).putVarint(value.length);
+        bytes.put(key, shared, own).put(KEY_SUFFIX, 0, KEY_SUFFIX.length).put(value, 0, value.length);
+    }
+
+    private void restart() {
+        restarts.putFixed(bytes.length(), Integer.BYTES);
+        if (rows == hashes.length) {
+            hashes = Arrays.copyOf(hashes, 2 * rows);
+        }
+    }
+
+    /** What it would have if it were finished now. */
+    int length() {
+        return bytes.length() + restarts.length() + buckets() + Short.BYTES + Integer.BYTES;
+    }
+
+    /** Good until {@link #clear}. */
+    ByteSink finish() {
+        int count = restarts.length() / Integer.BYTES;
+        boolean hasBuckets = count < SEVERAL && length() <= TableFormat.BLOCK_WITH_BUCKETS_BYTES_MAX;
+        bytes.put(restarts.array(), 0, restarts.length());
+        if (hasBuckets) {
+            putBuckets();
+        }
+        return bytes.putFixed(hasBuckets ? count | TableFormat.HAS_BUCKETS : count, Integer.BYTES);
+    }
+
+    void clear() {
+        bytes.cut(0);
+        restarts.cut(0);
+        rows = 0;
+    }
+
+    private int buckets() {
+        return (rows + rows / 3) | 1;
+    }
+
+    private void putBuckets() {
+        int buckets = buckets();
+        int first = bytes.extend(buckets);
+        byte[] block = bytes.array();
+        Arrays.fill(block, first, first + buckets, (byte) EMPTY);
+        for (int row = 0; row < rows; row++) {
+            int at = first + Integer.remainderUnsigned(hashes[row], buckets);
+            int found = Byte.toUnsignedInt(block[at]);
+            int restart = row / ROWS_PER_RESTART;
+            block[at] = (byte) (found == EMPTY || found == restart ? restart : SEVERAL);
+        }
+        bytes.putFixed(buckets, Short.BYTES);
+    }
+}

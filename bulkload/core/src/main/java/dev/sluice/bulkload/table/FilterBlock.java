@@ -1,0 +1,44 @@
+package dev.sluice.bulkload.table;
+
+import java.util.Arrays;
+
+/** A Bloom filter of all keys of a file, in the form that every RocksDB reads: the bits of a key lie in one line of 64 bytes. */
+final class FilterBlock {
+    static final String NAME = "fullfilter.rocksdb.BuiltinBloomFilter";
+
+    /** With these, less than one in a hundred keys that are not there passes. */
+    private static final int BITS_PER_KEY = 11;
+
+    private static final int PROBES = 6;
+    private static final int LINE_BYTES = 64;
+    private static final int LINE_BITS = LINE_BYTES * Byte.SIZE;
+
+    private int[] hashes = new int[64];
+    private int keys;
+
+    void add(byte[] key) {
+        if (keys == hashes.length) {
+            hashes = Arrays.copyOf(hashes, keys + keys / 2);
+        }
+        hashes[keys++] = KeyHash.forFilter(key);
+    }
+
+    ByteSink finish() {
+        // An odd number, so that the line depends on all bits of a hash.
+        int lines = (int) ((long) keys * BITS_PER_KEY / LINE_BITS + 1) | 1;
+        ByteSink block = new ByteSink();
+        block.extend(lines * LINE_BYTES);
+        for (int i = 0; i < keys; i++) {
+            setBits(block.array(), Integer.remainderUnsigned(hashes[i], lines) * LINE_BYTES, hashes[i]);
+        }
+        return block.putFixed(PROBES, 1).putFixed(lines, Integer.BYTES);
+    }
+
+    private static void setBits(byte[] bits, int line, int hash) {
+        int step = Integer.rotateRight(hash, 17);
+        for (int probe = 0; probe < PROBES; probe++) {
+            int bit = (hash + probe * step) & (LINE_BITS - 1);
+            bits[line + bit / Byte.SIZE] |= (byte) (1 << (bit % Byte.SIZE));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.UnusualTableException.require;
+
+import dev.sluice.common.file.FileSystem;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import net.jpountz.lz4.LZ4Exception;
+
+/**
+ * Walks the rows of a file that {@link TableWriter} made, block by block, without a copy of their values. It believes no length in the file,
+ * takes a bounded amount of memory, and leaves checksums to RocksDB. Owned by one thread.
+ */
+public final class TableRows {
+    private static final int READ_BYTES = 128 * 1024;
+    private static final int BLOCK_BYTES_MAX = 4 * 1024 * 1024;
+
+    private final FileSystem.File file;
+    private final long fileBytes;
+    private final BlockEntries index = new BlockEntries();
+    private final BlockEntries rows = new BlockEntries();
+    private final ByteSink unpacked = new ByteSink();
+
+    /** The part of the file that was read last. */
+    private final ByteSink window = new ByteSink();
+
+    private long windowOffset;
+    private long nextBlockOffset;
+
+    /** Stands before the first block. The file is not closed here. */
+    public TableRows(FileSystem.File file) throws IOException, UnusualTableException {
+        this.file = file;
+        this.fileBytes = file.size();
+        ByteSource footer = read(fileBytes - TableFormat.FOOTER_BYTES, TableFormat.FOOTER_BYTES);
+        int version = footer.position() + TableFormat.FOOTER_BYTES - Long.BYTES - Integer.BYTES;
+        require(ByteSource.intAt(footer.array(), version) == TableFormat.VERSION, "it has another format version");
+        // The kind of checksum, and the place of the names of blocks.
+        footer.skip(1);
+        footer.varint();
+        footer.varint();
+        ByteSource found = block(footer.varint(), footer.varint());
+        ByteSink kept = new ByteSink().put(found.array(), found.position(), found.remaining());
+        index.begin(new ByteSource(kept.array(), 0, kept.length()));
+    }
+
+    /** True if a file with these properties says that it is one of ours. */
+    public static boolean canRead(Map<String, String> properties) {
+        return TableFormat.LAYOUT.equals(properties.get(TableFormat.LAYOUT_PROPERTY));
+    }
+
+    /** Moves to before the first row of the next block. False behind the last. */
+    public boolean nextBlock() throws IOException, UnusualTableException {
+        if (!index.hasNext()) {
+            return false;
+        }
+        index.next();
+        ByteSource place = new ByteSource(index.array(), index.valueOffset(), index.valueLength());
+        require(place.varint() == nextBlockOffset, "its blocks do not follow each other");
+        long length = place.varint();
+        rows.begin(block(nextBlockOffset, length));
+        nextBlockOffset += length + TableFormat.TRAILER_BYTES;
+        return true;
+    }
+
+    /** Moves to the next row of the block. False behind the last. */
+    public boolean nextRow() throws UnusualTableException {
+        if (!rows.hasNext()) {
+            return false;
+        }
+        rows.next();
+        int suffix = keyLength();
+        require(
+                suffix >= 0
+                        && ByteSource.intAt(keyArray(), suffix) == TableFormat.KEY_SUFFIX
+                        && ByteSource.intAt(keyArray(), suffix + Integer.BYTES) == 0,
+                "an entry is no row");
+        return true;
+    }
+
+    /** Begins with the key, until the next move. */
+    public byte[] keyArray() {
+        return rows.key().array();
+    }
+
+    public int keyLength() {
+        return rows.key().length() - Long.BYTES;
+    }
+
+    /** Has the value, until the next move. */
+    public byte[] valueArray() {
+        return rows.array();
+    }
+
+    public int valueOffset() {
+        return rows.valueOffset();
+    }
+
+    public int valueLength() {
+        return rows.valueLength();
+    }
+
+    private ByteSource block(long offset, long length) throws IOException, UnusualTableException {
+        require(length <= BLOCK_BYTES_MAX, "a block is large");
+        ByteSource stored = read(offset, (int) length + TableFormat.TRAILER_BYTES);
+        ByteSource content = new ByteSource(stored.array(), stored.skip(length), (int) length);
+        int codec = stored.array()[stored.position()];
+        require(codec == Codec.NONE.number || codec == Codec.LZ4.number, "a block has another compression than lz4");
+        return codec == Codec.NONE.number ? content : unpack(content);
+    }
+
+    private ByteSource unpack(ByteSource packed) throws UnusualTableException {
+        long length = packed.varint();
+        require(length <= BLOCK_BYTES_MAX, "a block is large");
+        unpacked.cut(0).extend((int) length);
+        try {
+            int found = Codec.Lz4.FACTORY
+                    .safeDecompressor()
+                    .decompress(
+                            packed.array(),
+                            packed.position(),
+                            packed.remaining(),
+                            unpacked.array(),
+                            0,
+                            unpacked.length());
+            require(found == length, "a block is shorter than it says");
+        } catch (LZ4Exception e) {
+            throw new UnusualTableException("a block cannot be unpacked: " + e.getMessage());
+        }
+        return new ByteSource(unpacked.array(), 0, unpacked.length());
+    }
+
+    /** Good until the next read. */
+    private ByteSource read(long offset, int length) throws IOException, UnusualTableException {
+        require(offset >= 0 && offset <= fileBytes - length, "a block lies outside of it");
+        if (offset < windowOffset || offset + length > windowOffset + window.length()) {
+            window.cut(0).extend((int) Math.min(fileBytes - offset, Math.max(length, READ_BYTES)));
+            windowOffset = offset;
+            int read = file.read(ByteBuffer.wrap(window.array(), 0, window.length()), offset);
+            require(read == window.length(), "it has become shorter");
+        }
+        return new ByteSource(window.array(), (int) (offset - windowOffset), length);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.sluice.bulkload.table;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Arrays;
+
+/** Makes the bytes of one SST file out of rows in ascending order of their keys. Owned by one thread. */
+public final class TableWriter {
+    /** About what a row takes beside its key and value. */
+    private static final int BYTES_AROUND_ROW = 16;
+
+    private final BlockOutput out;
+    private final Codec codec;
+    private final int blockBytes;
+    private final DataBlock block = new DataBlock();
+    private final FilterBlock filter = new FilterBlock();
+    private final PlainBlock index = new PlainBlock();
+    private final ByteSink lastKey = new ByteSink();
+    private long rows;
+    private long blocks;
+    private long keyBytes;
+    private long valueBytes;
+
+    /**
+     * @param out is not closed here
+     * @param blockBytes of a block before compression, about; it has more if its last row is long
+     */
+    public TableWriter(OutputStream out, Codec codec, int blockBytes) {
+        this.out = new BlockOutput(out);
+        this.codec = codec;
+        this.blockBytes = blockBytes;
+    }
+
+    /** Fails for a key that is not greater than the one before. */
+    public void add(byte[] key, byte[] value) throws IOException {
+        int common = 0;
+        if (rows > 0) {
+            common = commonWithLast(key);
+            if (isFullFor((long) key.length + value.length)) {
+                // Of the keys from the last one of this block to before the first of the next, the index has a short
+                // one.
+                endBlock(common + 1 < key.length ? Arrays.copyOf(key, common + 1) : lastKey.toArray());
+            }
+        }
+        block.add(key, common, value);
+        filter.add(key);
+        lastKey.cut(0).put(key, 0, key.length);
+        rows++;
+        keyBytes += key.length + Long.BYTES;
+        valueBytes += value.length;
+    }
+
+    /** Bytes of the blocks that are complete. */
+    public long bytes() {
+        return out.position();
+    }
+
+    /** Writes the rest. There must be a row. */
+    public void finish() throws IOException {
+        if (rows == 0) {
+            throw new IllegalStateException("a table without a row");
+        }
+        endBlock(lastKey.toArray());
+        ByteSink filterBlock = filter.finish();
+        ByteSink indexBlock = index.finish();
+        PropertiesBlock properties = new PropertiesBlock(codec)
+                .number("num.entries", rows)
+                .number("num.filter_entries", rows)
+                .number("num.data.blocks", blocks)
+                .number("raw.key.size", keyBytes)
+                .number("raw.value.size", valueBytes)
+                .number("data.size", out.position())
+                .number("tail.start.offset", out.position())
+                .number("filter.size", filterBlock.length())
+                .number("index.size", (long) indexBlock.length() + TableFormat.TRAILER_BYTES);
+        PlainBlock names = new PlainBlock();
+        names.add(FilterBlock.NAME.getBytes(US_ASCII), out.add(filterBlock, Codec.NONE));
+        byte[] indexPlace = out.add(indexBlock, Codec.NONE);
+        names.add(PropertiesBlock.NAME.getBytes(US_ASCII), out.add(properties.finish(), Codec.NONE));
+        out.finish(footer(out.add(names.finish(), Codec.NONE), indexPlace));
+    }
+
+    private int commonWithLast(byte[] key) throws IOException {
+        byte[] last = lastKey.array();
+        int common = Arrays.mismatch(last, 0, lastKey.length(), key, 0, key.length);
+        if (common < 0
+                || common == key.length
+                || (common < lastKey.length() && Byte.compareUnsigned(key[common], last[common]) < 0)) {
+            throw new IOException("row " + (rows + 1) + ": expected a key that is greater than the one before it");
+        }
+        return common;
+    }
+
+    /** One that is less than half full takes any row: each block costs an entry of the index. */
+    private boolean isFullFor(long rowBytes) {
+        int length = block.length();
+        return length + rowBytes + BYTES_AROUND_ROW > blockBytes && length > blockBytes / 2;
+    }
+
+    private void endBlock(byte[] keyInIndex) throws IOException {
+        index.add(keyInIndex, out.add(block.finish(), codec));
+        block.clear();
+        blocks++;
+    }
+
+    private static byte[] footer(byte[] namesPlace, byte[] indexPlace) {
+        ByteSink footer = new ByteSink().putFixed(TableFormat.XXHASH_64, 1);
+        footer.put(namesPlace, 0, namesPlace.length).put(indexPlace, 0, indexPlace.length);
+        byte[] zeros = new byte[TableFormat.FOOTER_BYTES - Integer.BYTES - Long.BYTES - footer.length()];
+        return footer.put(zeros, 0, zeros.length)
+                .putFixed(TableFormat.VERSION, Integer.BYTES)
+                .putFixed(TableFormat.MAGIC, Long.BYTES)
+                .toArray();
+    }
+}

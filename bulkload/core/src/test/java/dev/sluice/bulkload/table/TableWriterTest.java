@@ -1,0 +1,161 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.Tables.BLOCK_BYTES;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Statistics;
+import org.rocksdb.TickerType;
+
+/** RocksDB is the judge of what is written. */
+class TableWriterTest {
+    @TempDir
+    Path directory;
+
+    private final Options options = new Options();
+    private final BloomFilter filter = new BloomFilter(10);
+    private final Statistics statistics = new Statistics();
+    private RocksDB db;
+
+    @BeforeEach
+    void open() throws RocksDBException {
+        options.setCreateIfMissing(true)
+                .setStatistics(statistics)
+                .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(filter));
+        db = RocksDB.open(options, directory.resolve("db").toString());
+    }
+
+    @AfterEach
+    void close() {
+        db.close();
+        options.close();
+        filter.close();
+        statistics.close();
+    }
+
+    static IntStream seeds() {
+        return IntStream.range(0, Integer.getInteger("sluice.seeds", 24));
+    }
+
+    /** Two files in one cache, the second over the first; then RocksDB compacts them, which compares what they say of themselves. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void everyRowIsFoundInEveryWayAndNoOther(int seed) throws Exception {
+        Random random = new Random(seed);
+        NavigableMap<byte[], byte[]> all = Tables.noRows();
+        for (int file = 0; file < 2; file++) {
+            NavigableMap<byte[], byte[]> rows = Tables.rows(random);
+            int blockBytes = List.of(64, 4096, BLOCK_BYTES, 65_000).get(seed % 4);
+            ingest(rows, List.of(Codec.values()).get(seed % 3), blockBytes);
+            all.putAll(rows);
+            assertHas(all, random);
+        }
+        db.compactRange();
+        assertHas(all, random);
+    }
+
+    @Test
+    void theFilterStopsNearlyAllKeysThatAreNotThere() throws Exception {
+        NavigableMap<byte[], byte[]> rows = Tables.noRows();
+        for (int i = 0; i <= 40_000; i += 2) {
+            rows.put(key(i), new byte[0]);
+        }
+        ingest(rows, Codec.LZ4, BLOCK_BYTES);
+
+        for (int i = 1; i < 40_000; i += 2) {
+            assertThat(db.get(key(i))).isNull();
+        }
+
+        assertThat(statistics.getTickerCount(TickerType.BLOOM_FILTER_USEFUL)).isBetween(19_800L, 20_000L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LZ4", "ZSTD"})
+    void rowsAreCompressedBehindManyThatCouldNotBe(Codec codec) throws Exception {
+        Random random = new Random(1);
+        NavigableMap<byte[], byte[]> rows = Tables.noRows();
+        for (int i = 0; i < 4000; i++) {
+            byte[] value = new byte[1000];
+            if (i < 1000) {
+                random.nextBytes(value);
+            }
+            rows.put(key(i), value);
+        }
+
+        assertThat(Files.size(ingest(rows, codec, BLOCK_BYTES))).isBetween(1_000_000L, 1_250_000L);
+        assertHas(rows, random);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"02, 02", "02, 01", "0200, 02", "80, 7f", "02, 01ff", "'', ''"})
+    void aKeyThatIsNotGreaterIsRefused(String first, String second) throws Exception {
+        TableWriter writer = new TableWriter(OutputStream.nullOutputStream(), Codec.NONE, BLOCK_BYTES);
+        writer.add(HexFormat.of().parseHex(first), new byte[0]);
+
+        assertThatThrownBy(() -> writer.add(HexFormat.of().parseHex(second), new byte[0]))
+                .isInstanceOf(IOException.class)
+                .hasMessageStartingWith("row 2: expected a key that is greater");
+    }
+
+    private Path ingest(Map<byte[], byte[]> rows, Codec codec, int blockBytes) throws Exception {
+        Path file = Tables.write(directory.resolve("rows.sst"), rows, codec, blockBytes);
+        try (IngestExternalFileOptions ingest = new IngestExternalFileOptions()) {
+            db.ingestExternalFile(List.of(file.toString()), ingest);
+        }
+        db.verifyChecksum();
+        return file;
+    }
+
+    private void assertHas(NavigableMap<byte[], byte[]> rows, Random random) throws RocksDBException {
+        try (RocksIterator found = db.newIterator()) {
+            found.seekToFirst();
+            for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
+                assertArrayEquals(row.getKey(), found.isValid() ? found.key() : null);
+                assertArrayEquals(row.getValue(), found.value());
+                assertArrayEquals(row.getValue(), db.get(row.getKey()));
+                found.next();
+            }
+            assertThat(found.isValid()).isFalse();
+            found.status();
+            for (int i = 0; i < 200; i++) {
+                byte[] key = Tables.key(random);
+                assertArrayEquals(rows.get(key), db.get(key));
+                found.seek(key);
+                assertArrayEquals(rows.ceilingKey(key), found.isValid() ? found.key() : null);
+                found.seekForPrev(key);
+                assertArrayEquals(rows.floorKey(key), found.isValid() ? found.key() : null);
+            }
+        }
+    }
+
+    private static byte[] key(int number) {
+        return ("user-" + (100_000 + number)).getBytes(UTF_8);
+    }
+}
