@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The options that a program knows. What is not in here may not stand in its file. Immutable. */
 public final class ConfigSchema {
     private final List<Option<?>> options;
+    /** Servers look options up all the time, since some change while they run. */
+    private final Map<String, List<Option<?>>> byName;
 
     private ConfigSchema(List<Option<?>> options) {
         Set<String> seen = new LinkedHashSet<>();
@@ -28,6 +31,7 @@ public final class ConfigSchema {
             checkDefault(option);
         }
         this.options = List.copyOf(options);
+        this.byName = options.stream().collect(Collectors.groupingBy(Option::name));
     }
 
     /** A schema of these options. */
@@ -99,7 +103,12 @@ public final class ConfigSchema {
     }
 
     Optional<Option<?>> find(String section, String name) {
-        return options.stream().filter(option -> option.declares(section, name)).findFirst();
+        for (Option<?> option : byName.getOrDefault(name, List.of())) {
+            if (option.declares(section, name)) {
+                return Optional.of(option);
+            }
+        }
+        return Optional.empty();
     }
 
     boolean hasSection(String section) {

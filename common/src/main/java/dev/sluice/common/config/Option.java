@@ -14,6 +14,7 @@ public final class Option<T> {
 
     private final String section;
     private final String name;
+    private final String fullName;
     private final OptionType<T> type;
     private final @Nullable T defaultValue;
     private final @Nullable T min;
@@ -36,6 +37,7 @@ public final class Option<T> {
             boolean mutable) {
         this.section = section;
         this.name = name;
+        this.fullName = "[" + section + "] " + name;
         this.type = type;
         this.defaultValue = defaultValue;
         this.min = min;
@@ -139,7 +141,7 @@ public final class Option<T> {
     /** {@code [section] name}. */
     @Override
     public String toString() {
-        return "[" + section + "] " + name;
+        return fullName;
     }
 
     String printedDefault() {

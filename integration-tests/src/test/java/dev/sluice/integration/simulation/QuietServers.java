@@ -9,17 +9,21 @@ import org.slf4j.LoggerFactory;
 
 /** Simulated servers log nothing, unless {@code -Dsluice.log=…} says from which level on they do. */
 final class QuietServers implements BeforeEachCallback, AfterEachCallback {
-    private final Logger logs = (Logger) LoggerFactory.getLogger("dev.sluice");
+    private static final Logger LOGS = (Logger) LoggerFactory.getLogger("dev.sluice");
     private Level before = Level.INFO;
 
     @Override
     public void beforeEach(ExtensionContext test) {
-        before = logs.getEffectiveLevel();
-        logs.setLevel(Level.toLevel(System.getProperty("sluice.log"), Level.OFF));
+        before = LOGS.getEffectiveLevel();
+        quieten();
+    }
+
+    static void quieten() {
+        LOGS.setLevel(Level.toLevel(System.getProperty("sluice.log"), Level.OFF));
     }
 
     @Override
     public void afterEach(ExtensionContext test) {
-        logs.setLevel(before);
+        LOGS.setLevel(before);
     }
 }

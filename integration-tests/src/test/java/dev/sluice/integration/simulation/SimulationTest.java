@@ -2,6 +2,8 @@ package dev.sluice.integration.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -11,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A whole cluster survives what it promises to survive, from many seeds: {@code -Dsluice.seeds=…} runs that many,
@@ -21,12 +24,28 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietServers.class)
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
-    private static final int SEEDS = Integer.getInteger("sluice.seeds", 2_000);
+    private static final int SEEDS = Integer.getInteger("sluice.seeds", 3_000);
+    /** Fewer are through before the optimizing compiler has paid for itself. */
+    private static final int OPTIMIZED_SEEDS_MIN = 500;
+
     private static final int THREADS = 2;
     private static final int FAILURES_MAX = 5;
 
     @Test
-    void aClusterSurvivesWhatItPromisesToSurvive() throws InterruptedException {
+    void aClusterSurvivesWhatItPromisesToSurvive(@TempDir Path directory) throws IOException, InterruptedException {
+        if (Long.getLong("sluice.seed") == null && SEEDS >= OPTIMIZED_SEEDS_MIN) {
+            OptimizedJvm.run(SimulationTest.class, directory.resolve("output"));
+        } else {
+            runSeeds();
+        }
+    }
+
+    public static void main(String[] args) throws InterruptedException {
+        QuietServers.quieten();
+        runSeeds();
+    }
+
+    private static void runSeeds() throws InterruptedException {
         Long one = Long.getLong("sluice.seed");
         long first = one == null ? 0 : one;
         long last = one == null ? SEEDS - 1L : one;

@@ -27,7 +27,9 @@ final class LoadDigest {
         if (load == null) {
             return 0;
         }
-        long sum = EntityHash.of("load", new Head(load.plan(), load.phase()));
+        Head head = new Head(load.plan(), load.phase());
+        long sum =
+                other != null && head.equals(new Head(other.plan(), other.phase())) ? 0 : EntityHash.of("load", head);
         List<PartitionLoad> known = other == null ? List.of() : other.partitions();
         for (int index = 0; index < load.partitions().size(); index++) {
             PartitionLoad partition = load.partitions().get(index);

@@ -64,8 +64,12 @@ record CompactionEnvs(
     }
 
     private static long number(Map<String, String> envs, String name, long min, long otherwise) {
+        String text = envs.get(name);
+        if (text == null) {
+            return otherwise;
+        }
         try {
-            long value = Long.parseLong(envs.getOrDefault(name, ""));
+            long value = Long.parseLong(text);
             return value < min ? otherwise : value;
         } catch (NumberFormatException e) {
             return otherwise;

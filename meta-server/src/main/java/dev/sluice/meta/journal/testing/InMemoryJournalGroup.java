@@ -194,13 +194,16 @@ public final class InMemoryJournalGroup {
     }
 
     private boolean reachesMajority(int member) {
-        long reached = IntStream.range(0, members.length)
-                .filter(other -> voters[other])
-                .filter(other -> other == member || (reach.isRunning(other) && reach.isConnected(member, other)))
-                .count();
-        long all = IntStream.range(0, members.length)
-                .filter(other -> voters[other])
-                .count();
+        int reached = 0;
+        int all = 0;
+        for (int other = 0; other < members.length; other++) {
+            if (voters[other]) {
+                all++;
+                if (other == member || (reach.isRunning(other) && reach.isConnected(member, other))) {
+                    reached++;
+                }
+            }
+        }
         return reached * 2 > all;
     }
 

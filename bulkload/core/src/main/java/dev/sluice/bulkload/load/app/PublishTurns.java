@@ -81,7 +81,7 @@ public final class PublishTurns {
             long nowMs) {
         Map<Gpid, List<HostPort>> ready = new LinkedHashMap<>();
         Set<Gpid> publishedBefore = published;
-        Set<Gpid> publishingBefore = Set.copyOf(publishing.keySet());
+        Set<Gpid> publishingBefore = new LinkedHashSet<>(publishing.keySet());
         published = new LinkedHashSet<>();
         for (AppLoad load : loads) {
             if (load.phase().goal() == LoadGoal.PUBLISH) {
