@@ -1,6 +1,7 @@
 package dev.sluice.shell;
 
 import dev.sluice.client.ClientException;
+import dev.sluice.client.ReadOnlyTableException;
 import dev.sluice.common.command.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -105,6 +106,7 @@ final class Shell {
     private int report(Exception failure, CommandLine command) throws Exception {
         if (!(failure instanceof ClientException)
                 && !(failure instanceof ShellFailure)
+                && !(failure instanceof ReadOnlyTableException)
                 && !(failure instanceof IllegalArgumentException)) {
             throw failure;
         }

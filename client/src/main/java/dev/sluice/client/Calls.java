@@ -37,8 +37,7 @@ final class Calls {
     private void requireNow(Supplier<String> what) {
         EpochReads epoch = context.epoch();
         if (epoch != null) {
-            throw new IllegalStateException(
-                    what.get() + ": this table is read at epoch " + epoch.epoch() + ", and cannot be written there");
+            throw new ReadOnlyTableException(what.get(), epoch.epoch());
         }
     }
 

@@ -175,7 +175,7 @@ final class CheckpointTest {
         return out.toString();
     }
 
-    /** S1.2, S1.3, S1.12: moved elsewhere and without the app that it is of, it restores byte for byte, with all that the app was. */
+    /** S1.2, S1.3, S1.7, S1.12: moved elsewhere and without the app that it is of, it restores byte for byte, with all that the app was. */
     @Test
     void s12S13ACopyOfACheckpointRestoresByteForByteWhenTheAppIsGone() throws Exception {
         fill(Map.of("default_ttl", "1000000", "business.info", "owned by the shop"));
@@ -193,6 +193,12 @@ final class CheckpointTest {
 
         checkpoints().restore(copy, CheckpointSource.newest(elsewhere.toString()));
         awaitRestored(copy);
+        try (Stream<Path> all = Files.walk(elsewhere)) {
+            // In place, so that a link to one of them would show.
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                Files.write(file, new byte[0]);
+            }
+        }
         assertThat(digests(copy)).isEqualTo(digests);
         assertThat(cluster.get(copy, LoadCluster.key(7))).isEqualTo("written");
         assertThat(cluster.get(copy, LoadCluster.key(8))).isNull();
@@ -409,6 +415,24 @@ final class CheckpointTest {
         awaitRestored(copy + "2");
     }
 
+    /** S3.5. */
+    @Test
+    void s35ACheckpointThatFailsFailsNoneOfAnotherApp() throws Exception {
+        fill(Map.of());
+        String failing = app + "-failing";
+        cluster.create(failing, 1);
+        Path file = Files.createFile(directory.resolve(failing));
+
+        checkpoints().start(failing, file.resolve("backups").toString());
+
+        assertThat(save().rows()).isEqualTo(ROWS);
+        await().atMost(30, TimeUnit.SECONDS)
+                .untilAsserted(() -> assertThat(
+                                checkpoints().query(failing).orElseThrow().failure())
+                        .contains("failed 4 times")
+                        .contains("is a file"));
+    }
+
     @Test
     void nothingStaysOfACheckpointThatIsCanceled() throws Exception {
         fill(Map.of());
@@ -467,6 +491,9 @@ final class CheckpointTest {
         assertThat(run("verify", backup.toString()))
                 .contains("2 partitions, 10 rows")
                 .contains("all right");
+        assertThatThrownBy(() -> checkpoints().restore(copy, CheckpointSource.newest(backup.toString())))
+                .hasMessageContaining("is a backup of Pegasus")
+                .hasMessageContaining("--through");
         StringWriter said = new StringWriter();
         int code = new CommandLine(new ShellCommand())
                 .setOut(new PrintWriter(said))

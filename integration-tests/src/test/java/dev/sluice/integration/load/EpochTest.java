@@ -11,8 +11,11 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Formats;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.shell.ShellCommand;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** What epochs of apps promise to readers, on a whole cluster in this process. */
 final class EpochTest {
@@ -279,5 +283,23 @@ final class EpochTest {
                 });
         assertThatThrownBy(() -> put(cluster.client().table(app).atEpoch(17), 1, 1))
                 .hasMessageContaining("read at epoch 17, and cannot be written there");
+    }
+
+    @Test
+    void theShellRefusesEveryWriteAtAnEpochInOneLine() {
+        cluster.create(app, 1);
+        String meta = cluster.onebox().layout().metaServers().get(0).toString();
+        for (String write : List.of("set a b c", "del a b", "multi_set a b c", "multi_del a b")) {
+            StringWriter said = new StringWriter();
+            int code = new CommandLine(new ShellCommand())
+                    .setErr(new PrintWriter(said, true))
+                    .execute("-m", meta, "-c", "use " + app + " --epoch 17", "-c", write);
+
+            assertThat(code).isOne();
+            assertThat(said.toString())
+                    .startsWith("ERROR: ")
+                    .contains("use it without an epoch")
+                    .hasLineCount(1);
+        }
     }
 }

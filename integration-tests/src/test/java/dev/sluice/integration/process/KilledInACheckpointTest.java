@@ -86,7 +86,14 @@ final class KilledInACheckpointTest {
         throttleTo(400_000);
         int copyId = cluster.admin().checkpoints().restore(COPY, CheckpointSource.newest(directoryOfCheckpoints));
         awaitLoad(status -> status.downloadPercent() > 0);
-        killAndStart(writer);
+        // Of the new app, whose members have other roles than those of the saved one.
+        var members = await().atMost(PATIENCE)
+                .until(
+                        () -> cluster.admin().queryConfig(COPY).getPartitions().get(0),
+                        partition -> Wire.find(partition.getPrimary()).isPresent()
+                                && !partition.getSecondaries().isEmpty());
+        killAndStart(Wire.hostPort(members.getSecondaries().get(0)));
+        killAndStart(Wire.hostPort(members.getPrimary()));
         killMeta();
         throttleTo(0);
         assertThat(awaitLoad(LoadStatus::isEnded).status()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);

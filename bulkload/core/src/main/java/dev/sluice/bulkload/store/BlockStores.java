@@ -34,7 +34,8 @@ public final class BlockStores implements AutoCloseable {
         for (BlockService service : services) {
             if (!types.containsKey(service.type())) {
                 throw new IllegalArgumentException("[block_service." + service.name() + "] type = " + service.type()
-                        + ": expected one of " + types.keySet());
+                        + ": expected one of " + types.keySet()
+                        + "; others are installed first (bin/sluice plugin s3, bin/sluice plugin hdfs)");
             }
             this.services.put(service.name(), service);
         }

@@ -86,6 +86,12 @@ public record CheckpointDirectory(BlockStore store, String path) {
                 .filter(entry -> epoch == 0 || entry.epoch() == epoch)
                 .filter(entry -> app.isEmpty() || entry.location().app().equals(app))
                 .toList();
+        if (all.isEmpty()
+                && store.list((path.equals("/") ? "" : path) + "/meta").contains("app_metadata")) {
+            throw refusal(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "is a backup of Pegasus, expected checkpoints: restore_app --through <directory> makes a file set of it first");
+        }
         if (found.isEmpty()) {
             String wanted = (epoch == 0 ? "no checkpoint" : "no checkpoint of epoch " + epoch)
                     + (app.isEmpty() ? "" : " of app '" + app + "'");

@@ -278,7 +278,12 @@ public final class LocalBlockStore implements BlockStore {
         if (parent != null) {
             createDirectories(parent);
         }
-        Files.createDirectories(directory);
+        try {
+            Files.createDirectories(directory);
+        } catch (FileAlreadyExistsException e) {
+            throw new BlockStoreException(
+                    Kind.PERMANENT, directory + ": is a file, expected a directory: choose another place", e);
+        }
         if (parent != null) {
             syncDirectory(parent);
         }

@@ -39,6 +39,21 @@ class LocalBlockStoreTest extends BlockStoreContract {
     }
 
     @Test
+    void aFileInThePlaceOfADirectoryIsNamed() throws Exception {
+        Path file = Files.createFile(root.resolve("file"));
+
+        assertThatThrownBy(() -> LocalBlockStore.below(root).create("file/below/new"))
+                .satisfies(BlockStoreContract::isPermanent)
+                .hasMessageContaining(file + ": is a file, expected a directory");
+    }
+
+    @Test
+    void aKindOfStoreThatIsNotInstalledSaysHowToGetIt() {
+        assertThatThrownBy(() -> new BlockStores(List.of(BlockService.of("far", "far_service", ""))))
+                .hasMessageContaining("bin/sluice plugin s3");
+    }
+
+    @Test
     void aLinkInsideTheRootIsFollowed() throws Exception {
         Path inside = Files.createDirectory(root.resolve("inside"));
         Files.writeString(Files.createDirectory(inside.resolve("real")).resolve("file"), "x");
