@@ -4,10 +4,12 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.replication.Configuration;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -29,6 +31,12 @@ final class NewReplicas {
     private final Garbage garbage;
     private final Supplier<String> clusterId;
     private final Consumer<ReplicaReport> onReport;
+    /**
+     * What was said of primaries that could not be made. On that word the leader lets a secondary take over at any time, without waiting
+     * for a lease: so it holds for the whole ballot.
+     */
+    private final Map<Gpid, ReplicaReport> refusedPrimaries = new HashMap<>();
+
     private boolean mayLackReplicas;
     /** Directories into which no replica is to be written, and why. */
     private Map<Path, String> leftAlone = Map.of();
@@ -61,6 +69,12 @@ final class NewReplicas {
 
     /** @param learns it gets its data from the others */
     void make(Gpid gpid, PartitionDirective directive, boolean learns) {
+        ReplicaReport said = refusedPrimaries.get(gpid);
+        if (said != null && directive.getBallot() <= said.getBallot()) {
+            onReport.accept(said);
+            return;
+        }
+        refusedPrimaries.remove(gpid);
         DamagedReplica damage = table.findDamaged(gpid);
         String refusal = refusal(damage, directive, learns);
         if (refusal != null) {
@@ -119,7 +133,12 @@ final class NewReplicas {
     }
 
     private void refuse(Gpid gpid, PartitionDirective directive, String why) {
-        onReport.accept(Reports.damaged(gpid, directive.getBallot(), why));
+        ReplicaReport report = Reports.damaged(gpid, directive.getBallot(), why);
+        Configuration wanted = Messages.configuration(directive);
+        if (services.self().equals(wanted.primary()) && !wanted.secondaries().isEmpty()) {
+            refusedPrimaries.put(gpid, report);
+        }
+        onReport.accept(report);
     }
 
     private DataDirectory place(Gpid gpid) throws IOException {

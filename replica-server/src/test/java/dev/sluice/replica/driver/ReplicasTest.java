@@ -122,6 +122,31 @@ final class ReplicasTest {
         assertThat(node.report(GPID).getRole()).isEqualTo(ReplicaRole.LEARNER);
     }
 
+    /** The leader may be making a secondary the primary because of the refusal, and does not wait for this one's lease. */
+    @Test
+    void aPrimaryThatCouldNotBeMadeStaysOutOfThatBallotUnlessNobodyCanTakeOver() throws IOException {
+        OneNode node = new OneNode(OneNode.DISK1);
+        Gpid alone = new Gpid(1, 1);
+        Gpid secondary = new Gpid(1, 2);
+        Runnable tell = () -> {
+            node.tell(GPID, 1, SELF, List.of(OTHER));
+            node.tell(alone, 1, SELF, List.of());
+            node.tell(secondary, 1, OTHER, List.of(SELF));
+        };
+        node.files.setCapacityBytes(OneNode.DISK1.path(), 1);
+        tell.run();
+        assertThat(node.reports.values()).extracting(ReplicaReport::getRole).containsOnly(ReplicaRole.ERROR);
+
+        node.files.setCapacityBytes(OneNode.DISK1.path(), 10_000_000);
+        tell.run();
+        assertThat(node.reports.values())
+                .extracting(ReplicaReport::getRole)
+                .containsExactly(ReplicaRole.ERROR, ReplicaRole.PRIMARY, ReplicaRole.SECONDARY);
+
+        node.tell(GPID, 2, OTHER, List.of(), SELF);
+        assertThat(node.report(GPID).getRole()).isEqualTo(ReplicaRole.LEARNER);
+    }
+
     @Test
     void whatWasSaidWhileAnOldOrderToGiveUpIsRefusedIsObeyed() throws IOException {
         tell(directive(3).setLearners(List.of(Wire.address(SELF))));
