@@ -11,7 +11,7 @@ groups:
           description: "Start it again; the last lines of its log say why it ended. Others take its partitions over meanwhile."
 
       - alert: SluiceNoMetaLeader
-        expr: sum(meta_is_leader) < 1
+        expr: absent(meta_is_leader == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -59,10 +59,10 @@ groups:
           description: "Raise its limit of open files (ulimit -n) and start it again, or add servers."
 
       - alert: SluiceLoadFailed
-        expr: increase(bulk_load_failed_count_total[10m]) > 0
+        expr: increase(failed_loads_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A load failed on {{ $labels.instance }}"
+          summary: "A load has failed"
           description: "'query_bulk_load_status -a APP' or the web page says why; the rows of the app are as before."
 
       - alert: SluiceLoadTakesLong

@@ -9,6 +9,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Save;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +22,13 @@ final class EventLog implements StateListener {
     /** The name of no class, so that these lines can be looked for. */
     private static final Logger LOG = LoggerFactory.getLogger("dev.sluice.events");
 
+    private final AtomicLong failedLoads = new AtomicLong();
     private boolean leads;
+
+    /** Of how many loads it has said that they failed; from any thread. */
+    long failedLoads() {
+        return failedLoads.get();
+    }
 
     @Override
     public void onLeading(long term, MetaState state) {
@@ -46,6 +53,9 @@ final class EventLog implements StateListener {
                         .orElse(null);
                 String what = what(old == null ? null : old.phase(), load.phase(), load.plan());
                 tell("load " + load.loadId(), after, appId, what, hasFailed(load.phase()));
+                if (hasFailed(load.phase()) && (old == null || !hasFailed(old.phase()))) {
+                    failedLoads.incrementAndGet();
+                }
             });
         }
         for (Save save : after.saves()) {

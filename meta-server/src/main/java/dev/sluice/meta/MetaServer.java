@@ -175,12 +175,14 @@ public final class MetaServer implements AutoCloseable {
                         MetaServer::freeHeapBytes),
                 handlers);
         wiring = wired;
-        owner.addListener(new EventLog());
+        EventLog events = new EventLog();
+        owner.addListener(events);
         Entry entering = new Entry(self, servers, raft.members(), others, owner::start, this::onFatal);
         entry = entering;
         MemberCommands.register(
                 remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, owner::state);
         MetaMeters.register(metrics, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
+        metrics.counter("failed_loads", "Loads that failed while this server led.", events::failedLoads);
         Settings settings = new Settings(config);
         StandardCommands.register(remote, settings, metrics, loop);
         Denials denials = new Denials();

@@ -72,6 +72,13 @@ class LoadMetersTest {
             }
             assertThat(failed).isPositive();
             assertThat(fetches).isPositive();
+            assertThat(cluster.meter(meta, "failed_loads_total")).isEqualTo(1);
+
+            // Of a manifest that is missing only the leader knows.
+            Files.delete(cluster.fileSet("orders").resolve("1/bulk_load_metadata"));
+            cluster.start("orders");
+            cluster.awaitEnd("orders", BulkLoadStatus.BLS_FAILED);
+            assertThat(cluster.meter(meta, "failed_loads_total")).isEqualTo(2);
         }
     }
 
