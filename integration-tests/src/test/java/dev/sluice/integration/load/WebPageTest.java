@@ -22,6 +22,17 @@ final class WebPageTest {
     private static final String MARKUP = "<b id=markup>sets";
 
     private static final String PICTURES = System.getProperty("sluice.screenshots", "");
+    private static final String LINES_OF_A_NAME_BESIDE_A_LONG_RESULT = """
+            (() => {
+              const shown = document.querySelector('#ended tbody tr');
+              const row = shown.parentNode.appendChild(shown.cloneNode(true));
+              row.cells[2].textContent = 'failed '.repeat(50);
+              const name = document.createRange();
+              name.selectNodeContents(row.cells[0]);
+              const lines = new Set([...name.getClientRects()].map(box => box.top)).size;
+              row.remove();
+              return lines;
+            })()""";
     private static final int TAB = 9;
     private static final int ENTER = 13;
     private static final int ESCAPE = 27;
@@ -82,6 +93,7 @@ final class WebPageTest {
         click("#ask-yes");
         awaitText("#ended", "canceled");
         awaitText("#idle", "No load or checkpoint is under way.");
+        assertThat(browser.ask(LINES_OF_A_NAME_BESIDE_A_LONG_RESULT)).isEqualTo("1");
 
         browser.show(360, 740, true);
         click("#apps summary");
