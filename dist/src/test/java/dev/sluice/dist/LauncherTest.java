@@ -24,10 +24,11 @@ class LauncherTest {
                 for word; do
                   case "$word" in
                     -Xmx*) heap=$word ;;
+                    --*-access=*) access="$access $word" ;;
                     -XX:SharedArchiveFile=*) classes=${word#*=} ;;
                   esac
                 done
-                printf '%s' "$word, locale '$LC_ALL', libraries '$LD_LIBRARY_PATH', classes '$classes', $heap"
+                printf '%s' "$word, locale '$LC_ALL', libraries '$LD_LIBRARY_PATH', classes '$classes', access '$access', $heap"
                 ;;
             esac
             """;
@@ -87,6 +88,16 @@ class LauncherTest {
         Files.setLastModifiedTime(classes, FileTime.fromMillis(2000));
         Files.writeString(release, "JAVA_VERSION=\"17.0.16\"\n");
         assertThat(run("fileset", Map.of())).as("a newer Java").contains("classes ''");
+    }
+
+    /** An earlier one does not start with them. */
+    @Test
+    void onlyAJavaThatWarnsOfNativeAccessIsToldToAllowIt() throws Exception {
+        assertThat(run("shell", Map.of())).contains("access ''");
+
+        Files.writeString(home.resolve("jre/release"), "JAVA_VERSION=\"25\"\n");
+        assertThat(run("shell", Map.of("SLUICE_JAVA_OPTIONS", "-Xmx77m")))
+                .contains("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
     }
 
     private String run(String command, Map<String, String> environment) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import dev.sluice.dist.logging.FatalErrors;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,9 @@ public final class OneboxProcesses implements AutoCloseable {
     private static final String FOR_USERS = "sluice: ";
 
     private static final List<String> JVM_OPTIONS = List.of("-Xmx512m", "-Xshare:auto", "-XX:+UseSerialGC");
+    /** What the launcher allows this process, since a later Java warns of it, the servers may do too. */
+    private static final List<String> INHERITED_OPTIONS =
+            List.of("--enable-native-access=", "--sun-misc-unsafe-memory-access=");
     /** Whether Netty watches buffers for leaks; the servers do as this process does. */
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
@@ -234,6 +238,9 @@ public final class OneboxProcesses implements AutoCloseable {
         command.addAll(JVM_OPTIONS);
         command.addAll(ThreadPriorities.JVM_OPTIONS);
         command.addAll(FatalErrors.JVM_OPTIONS);
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(option -> INHERITED_OPTIONS.stream().anyMatch(option::startsWith))
+                .forEach(command::add);
         String leakDetection = System.getProperty(LEAK_DETECTION);
         if (leakDetection != null) {
             command.add("-D" + LEAK_DETECTION + "=" + leakDetection);
