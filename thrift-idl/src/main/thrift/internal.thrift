@@ -215,11 +215,17 @@ struct NodeReport {
     8: optional list<EndedEpoch> epochs;                 // since the last report
 }
 
+// This run of the node has given up its lease, and never serves again. The leader answers by closing the stream.
+struct Farewell {
+    1: i64 incarnation;
+}
+
 // One frame up the stream: exactly one field is set.
 struct NodeStreamUp {
     1: optional NodeHello hello;                         // the first
     2: optional Beat beat;
     3: optional NodeReport report;
+    4: optional Farewell farewell;                       // the last; only to a leader that takes it
 }
 
 // ---- Node stream: down
@@ -232,6 +238,7 @@ struct NodeWelcome {
     5: i64 leaseMs;                  // counted by the node from sending a beat
     6: i64 beatIntervalMs;
     7: string hint;
+    8: optional bool takesFarewell;  // absent: it waits for the end of the lease, however a node ends
 }
 
 struct BeatReply {

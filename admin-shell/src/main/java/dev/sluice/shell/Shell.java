@@ -33,6 +33,7 @@ final class Shell {
         List<Object> all = new ArrayList<>();
         all.addAll(ClusterCommands.all(session));
         all.addAll(CheckpointCommands.all(session));
+        all.add(new ForgetNodeCommand(session));
         all.addAll(MetaMemberCommands.all(session));
         all.addAll(ReplicaServerCommands.all(session));
         all.addAll(OperationCommands.all(session));

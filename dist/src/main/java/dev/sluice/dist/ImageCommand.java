@@ -81,7 +81,9 @@ final class ImageCommand {
         Map<String, Object> facts = facts(ImageFile.describe(files, file));
         facts.put("apps", state.apps().size());
         facts.put("partitions", state.partitions().size());
-        facts.put("replica_servers", state.nodes().size());
+        facts.put(
+                "replica_servers",
+                state.nodes().stream().filter(node -> !node.isForgotten()).count());
         facts.put("verified", true);
         print(facts, arguments.json);
     }

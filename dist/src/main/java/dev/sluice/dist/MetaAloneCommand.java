@@ -49,7 +49,9 @@ final class MetaAloneCommand implements Callable<Integer> {
                 last.state().clusterId(),
                 last.state().apps().size(),
                 last.state().partitions().size(),
-                last.state().nodes().size());
+                last.state().nodes().stream()
+                        .filter(node -> !node.isForgotten())
+                        .count());
         out.println(
                 "Changes that only the lost servers have are gone: apps made, options set, loads begun a moment before.");
         if (yes) {

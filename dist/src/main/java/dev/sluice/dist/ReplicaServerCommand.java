@@ -23,6 +23,6 @@ final class ReplicaServerCommand extends ServerCommand {
     Running start(Config config) throws IOException {
         ReplicaServer server = new ReplicaServer(config);
         server.start();
-        return new Running(server, new CompletableFuture<>());
+        return new Running(server::leave, new CompletableFuture<>());
     }
 }

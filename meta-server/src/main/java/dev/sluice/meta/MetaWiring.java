@@ -39,6 +39,7 @@ import dev.sluice.meta.load.LoadHandlers;
 import dev.sluice.meta.load.LoadOptions;
 import dev.sluice.meta.load.Nodes;
 import dev.sluice.meta.node.BalanceOptions;
+import dev.sluice.meta.node.ForgetCommand;
 import dev.sluice.meta.node.Freeze;
 import dev.sluice.meta.node.Keeper;
 import dev.sluice.meta.node.NodeOptions;
@@ -229,6 +230,7 @@ public record MetaWiring(
                         ReplicaErrors.NAME,
                         ReplicaErrors.HELP,
                         arguments -> String.join("\n", errors.describe(isIncomplete(owner.state(), care, arguments))));
+        new ForgetCommand(owner, registry).register(world.commands());
         BalanceCommands.register(world.commands(), config, () -> keeper.moves().values(), ignoredApps);
         new AdminHandlers(
                         owner,

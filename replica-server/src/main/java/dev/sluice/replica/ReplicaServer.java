@@ -47,6 +47,7 @@ import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.NodeIdentity;
+import dev.sluice.replica.node.NodeStream;
 import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.wire.internal.AppDescription;
@@ -58,8 +59,11 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +78,8 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
     private static final int READS_WAITING_MAX = 100_000;
+    /** Leaving has a limit of its own; this one is for a control loop that is stuck. */
+    private static final long LEAVE_MS_MAX = 2_000;
 
     private final Config config;
     private final FileSystem files;
@@ -82,6 +88,7 @@ public final class ReplicaServer implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
     private final HostPort address;
+    private @Nullable NodeStream stream;
     private boolean started;
 
     /** A server with that configuration, on the local file system. */
@@ -219,7 +226,7 @@ public final class ReplicaServer implements AutoCloseable {
                 guard);
         closing(NettyRpcServer.start(io, address.host(), address.port(), handlers, greeting, RpcLimits.DEFAULT, faces));
         Openness.warn(address, tls, access);
-        closing(wired.stream());
+        stream = closing(wired.stream());
         wired.stream().start();
         LOG.info(
                 "Replica server listens on {}, incarnation {}, {} replicas on disk",
@@ -228,6 +235,21 @@ public final class ReplicaServer implements AutoCloseable {
                 wired.replicas().all().size());
         if (wired.replicas().all().size() > openFiles.replicasMax()) {
             LOG.warn("More replicas are here than the limit of open files is for; raise it (ulimit -n): {}", openFiles);
+        }
+    }
+
+    /** Closes after it has left its partitions to their other members, so that clients do not wait for its lease to end. */
+    public synchronized void leave() {
+        try {
+            if (started && stream != null) {
+                stream.leave().get(LEAVE_MS_MAX, TimeUnit.MILLISECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.warn("The meta leader was not told that this server ends", e);
+        } finally {
+            close();
         }
     }
 

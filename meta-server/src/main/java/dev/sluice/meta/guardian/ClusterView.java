@@ -10,7 +10,7 @@ import java.util.SortedMap;
  * What the leader knows that no record says.
  *
  * @param wallMs now, since 1970
- * @param nodes every node that ever registered or that is arriving
+ * @param nodes every node that is registered or arriving
  */
 public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
     /** Dead if it is not known. */
@@ -21,6 +21,12 @@ public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
 
     public boolean isLive(HostPort node) {
         return standing(node) == Standing.LIVE;
+    }
+
+    /** True if its last run has said that it serves no more. */
+    public boolean hasLeft(HostPort node) {
+        NodeView view = nodes.get(node);
+        return view != null && view.hasLeft();
     }
 
     /** Nodes that may be given replicas. */

@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,9 +39,12 @@ import org.jspecify.annotations.Nullable;
  *       it serves no more.
  * </ol>
  *
- * <p>A member that is silent or arriving holds everything up that depends on it; {@link Arrivals} settles the latter.
+ * <p>A member that is silent or arriving holds everything up that depends on it; {@link Arrivals} settles the latter. One that has
+ * said farewell counts as dead at once, where enough others stay.
  */
 public final class Guardian {
+    private static final int STAYING_MEMBERS_MIN = 2;
+
     private final long replaceDelayMs;
     private final Admission admission;
 
@@ -110,7 +114,7 @@ public final class Guardian {
                     learners.stream().filter(node -> mayLearn(node, partition)).toList());
             Standing standing = view.standing(primary);
             boolean failed = isFailed(primary, partition);
-            if (standing == Standing.DEAD || failed) {
+            if (isGone(primary, partition) || failed) {
                 Optional<Configuration> next = withNewPrimary(partition, primary);
                 if (next.isPresent()) {
                     configurations.add(next.get());
@@ -253,7 +257,7 @@ public final class Guardian {
         private List<HostPort> leaving(App app, Partition partition, Optional<ReplicaView> said, @Nullable Move move) {
             List<HostPort> leaving = new ArrayList<>();
             for (HostPort node : partition.secondaries()) {
-                if (view.standing(node) == Standing.DEAD
+                if (isGone(node, partition)
                         || isFailed(node, partition)
                         || said.map(replica -> replica.unreachable().contains(node))
                                 .orElse(false)) {
@@ -330,6 +334,9 @@ public final class Guardian {
             List<Partition.Drop> drops = partition.lastDrops();
             List<Partition.Drop> mayReturn = drops.subList(Math.max(0, drops.size() - missing), drops.size()).stream()
                     .filter(drop -> drop.atMs() + replaceDelayMs > view.wallMs() && !view.isLive(drop.node()))
+                    .filter(drop -> state.findNode(drop.node())
+                            .filter(Node::isForgotten)
+                            .isEmpty())
                     .toList();
             int open = missing - wanted.size();
             if (open <= mayReturn.size()) {
@@ -358,6 +365,7 @@ public final class Guardian {
         private boolean mayLearn(HostPort node, Partition partition) {
             Standing standing = view.standing(node);
             return (standing == Standing.LIVE || standing == Standing.SILENT)
+                    && !view.hasLeft(node)
                     && !partition.configuration().hasMember(node)
                     && !isLost(node, partition);
         }
@@ -378,6 +386,23 @@ public final class Guardian {
             return view.findReplica(primary, partition.gpid())
                     .filter(replica -> replica.role() == ReplicaView.Role.PRIMARY
                             && replica.ballot().equals(partition.ballot()));
+        }
+
+        /**
+         * True if the member serves no more, and is not waited for. When all servers are stopped together, the last of them must not
+         * become the only member: the partition could then start again from that one disk only.
+         */
+        private boolean isGone(HostPort member, Partition partition) {
+            if (view.standing(member) == Standing.DEAD) {
+                return true;
+            }
+            return view.hasLeft(member) && fitMembers(partition) >= STAYING_MEMBERS_MIN;
+        }
+
+        private long fitMembers(Partition partition) {
+            return partition.configuration().members().stream()
+                    .filter(node -> view.isLive(node) && !isFailed(node, partition))
+                    .count();
         }
 
         private boolean isFailed(HostPort node, Partition partition) {

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Keeps the cluster as it is while few of its replica servers are alive. So many do not fail by themselves: a network or a
  * power supply did, and copying what they have to the others would only be more work for these. From any thread.
  *
- * @param standings of all nodes that ever registered
+ * @param standings of all nodes that are registered
  * @param livePercentMin with a smaller share of nodes that are not dead, all is freezed; 0: never
  */
 public record Freeze(Supplier<Map<HostPort, Standing>> standings, IntSupplier livePercentMin) {

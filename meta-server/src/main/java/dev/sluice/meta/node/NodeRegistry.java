@@ -22,6 +22,7 @@ import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.BeatReply;
+import dev.sluice.wire.internal.Farewell;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.NodeReport;
 import dev.sluice.wire.internal.NodeStreamDown;
@@ -102,17 +103,18 @@ public final class NodeRegistry implements StateListener {
     /** What is known of the nodes, as of this state; on the event loop. */
     public ClusterView view(MetaState state) {
         TreeMap<HostPort, NodeView> nodes = new TreeMap<>();
-        sessions.forEach((address, session) ->
-                nodes.put(address, new NodeView(standings.of(session, state), session.incarnation, session.replicas)));
+        sessions.forEach((address, session) -> nodes.put(
+                address,
+                new NodeView(standings.of(session, state), session.incarnation, session.replicas, session.hasLeft)));
         return new ClusterView(loop.wallMs(), nodes);
     }
 
-    /** How every node that ever registered stands, as of the last change; from any thread, empty on a follower. */
+    /** How every registered node stands, as of the last change; from any thread, empty on a follower. */
     public Map<HostPort, Standing> standings() {
         Map<HostPort, Standing> registered = new TreeMap<>();
         for (Node node : leader.state().nodes()) {
             Standing standing = standings.seen().get(node.address());
-            if (standing != null) {
+            if (standing != null && !node.isForgotten()) {
                 registered.put(node.address(), standing);
             }
         }
@@ -168,7 +170,9 @@ public final class NodeRegistry implements StateListener {
         // Until then the leader before this one may have answered beats.
         long heardMs = nowMs + options.leaderLeaseMs();
         for (Node node : state.nodes()) {
-            sessions.put(node.address(), new NodeSession(node.address(), heardMs));
+            if (!node.isForgotten()) {
+                sessions.put(node.address(), new NodeSession(node.address(), heardMs));
+            }
         }
         standings.begin(sessions.keySet());
         tickLater();
@@ -194,14 +198,32 @@ public final class NodeRegistry implements StateListener {
         directives.onChanged(TouchedPartitions.of(before, after, records), after);
         for (MetaRecord record : records) {
             if (record instanceof NodeRegistered registered) {
-                LOG.info("{}: registered, incarnation {}", registered.address(), registered.incarnation());
-                NodeSession session = sessions.get(registered.address());
-                if (session != null) {
-                    session.markListingDue();
-                    directives.planFlush();
-                    standings.note(session, leader.state());
+                if (registered.incarnation() == Node.NO_RUN) {
+                    onForgotten(registered.address());
+                } else {
+                    onRegistered(registered);
                 }
             }
+        }
+    }
+
+    private void onForgotten(HostPort node) {
+        LOG.info("{}: forgotten", node);
+        NodeSession session = sessions.remove(node);
+        if (session != null) {
+            // If it has come back just now, it says hello again.
+            session.disconnect();
+        }
+        standings.forget(node);
+    }
+
+    private void onRegistered(NodeRegistered registered) {
+        LOG.info("{}: registered, incarnation {}", registered.address(), registered.incarnation());
+        NodeSession session = sessions.get(registered.address());
+        if (session != null) {
+            session.markListingDue();
+            directives.planFlush();
+            standings.note(session, leader.state());
         }
     }
 
@@ -267,6 +289,7 @@ public final class NodeRegistry implements StateListener {
         welcome.setLeaseMs(options.leaseMs());
         welcome.setBeatIntervalMs(options.beatIntervalMs());
         welcome.setHint("");
+        welcome.setTakesFarewell(true);
         session.send(down(welcome));
         standings.note(session, leader.state());
         listeners.forEach(listener -> listener.onStandingChanged(address));
@@ -314,6 +337,13 @@ public final class NodeRegistry implements StateListener {
                     .setReportPause(Pace.times(leader.state().partitions().size())));
             session.send(frame);
         }
+    }
+
+    private void onFarewell(NodeSession session, Farewell farewell) {
+        LOG.info("{}: incarnation {} ends, and serves no more", session.address, farewell.getIncarnation());
+        session.hasLeft = farewell.getIncarnation() == session.incarnation;
+        session.disconnect();
+        standings.note(session, leader.state());
     }
 
     private void onReport(NodeSession session, NodeReport report) {
@@ -393,6 +423,8 @@ public final class NodeRegistry implements StateListener {
                 onBeat(current, frame.getBeat());
             } else if (frame.isSetReport()) {
                 onReport(current, frame.getReport());
+            } else if (frame.isSetFarewell()) {
+                onFarewell(current, frame.getFarewell());
             }
         }
 

@@ -38,6 +38,8 @@ final class NodeSession {
     /** Of the run that was heard of in this term; 0 for none. */
     long incarnation;
 
+    /** That run has said farewell. */
+    boolean hasLeft;
     /** The newest format version that the node reads. */
     int newestFormat;
 
@@ -72,6 +74,7 @@ final class NodeSession {
             replicas.clear();
         }
         incarnation = newIncarnation;
+        hasLeft = false;
         lastHeardMs = nowMs;
         sent.clear();
         dirty.clear();

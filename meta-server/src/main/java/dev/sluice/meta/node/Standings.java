@@ -39,6 +39,11 @@ final class Standings {
         seen = Map.copyOf(standings);
     }
 
+    void forget(HostPort node) {
+        standings.remove(node);
+        seen = Map.copyOf(standings);
+    }
+
     void clear() {
         standings.clear();
         seen = Map.of();

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who counts as alive, and what a new run means, under virtual time. */
 class LivenessTest extends StreamFixture {
@@ -35,6 +36,55 @@ class LivenessTest extends StreamFixture {
         assertThat(partition().primary()).isEqualTo(primary.address);
         runFor(500, without(nodes, primary));
         assertThat(partition().primary()).isNotEqualTo(primary.address);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMemberThatSaysFarewellIsNotWaitedFor(boolean isPrimary) {
+        List<FakeNode> nodes = cluster(3);
+        createApp(3);
+        FakeNode leaving =
+                isPrimary ? primary(nodes) : without(nodes, primary(nodes)).get(0);
+
+        leaving.farewell();
+
+        assertThat(partition().configuration().members()).hasSize(2).doesNotContain(leaving.address);
+        assertThat(leaving.closed).isTrue();
+    }
+
+    @Test
+    void aLearnerThatSaysFarewellIsNotWaitedFor() {
+        List<FakeNode> nodes = cluster(2);
+        createApp(3);
+        FakeNode learner = new FakeNode(3, 7).hello();
+        assertThat(primary(nodes).told().getLearners()).hasSize(1);
+
+        learner.farewell();
+
+        assertThat(primary(nodes).told().getLearners()).isEmpty();
+    }
+
+    @Test
+    void aClusterThatIsStoppedAsAWholeKeepsTwoMembers() {
+        List<FakeNode> nodes = cluster(3);
+        createApp(3);
+
+        nodes.forEach(FakeNode::farewell);
+        time.advance(GRACE_MS * 2);
+
+        assertThat(partition().configuration().members()).hasSize(2);
+    }
+
+    @Test
+    void aFarewellDoesNotHoldForTheNextRun() {
+        cluster(3).get(0).farewell();
+        FakeNode again = new FakeNode(1, 9).hello();
+        createApp(3);
+
+        again.up.onClosed("reset");
+        time.runDue();
+
+        assertThat(partition().configuration().members()).contains(again.address);
     }
 
     /** The one before it may have answered the primary until its own lease ended. */

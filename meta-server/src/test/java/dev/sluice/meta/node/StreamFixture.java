@@ -20,6 +20,7 @@ import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.internal.Beat;
+import dev.sluice.wire.internal.Farewell;
 import dev.sluice.wire.internal.LearnerState;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.NodeReport;
@@ -168,6 +169,11 @@ abstract class StreamFixture {
         NodeHello greeting() {
             NodeHello hello = new NodeHello(format, clusterId, Wire.address(address), incarnation, onDisk);
             return newestFormat == 0 ? hello : hello.setNewestFormat(newestFormat);
+        }
+
+        void farewell() {
+            up.onFrame(new NodeStreamUp().setFarewell(new Farewell(incarnation)));
+            time.runDue();
         }
 
         void beat() {

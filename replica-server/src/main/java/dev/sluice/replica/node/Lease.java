@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Lease {
     private final Clock clock;
     private final AtomicLong endMs;
+    private volatile boolean givenUp;
 
     /** A lease that has ended. */
     public Lease(Clock clock) {
@@ -22,8 +23,13 @@ public final class Lease {
         endMs.accumulateAndGet(sentAtMs + leaseMs, Math::max);
     }
 
+    /** Ends it now and for good: nothing extends it any more. */
+    void giveUp() {
+        givenUp = true;
+    }
+
     /** True while it lasts. To be asked after the value was read: a pause before the answer must not matter. */
     public boolean isValid() {
-        return clock.nowMs() < endMs.get();
+        return !givenUp && clock.nowMs() < endMs.get();
     }
 }

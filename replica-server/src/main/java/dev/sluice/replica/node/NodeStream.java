@@ -18,6 +18,7 @@ import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.Directives;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.EpochOrder;
+import dev.sluice.wire.internal.Farewell;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.NodeReport;
 import dev.sluice.wire.internal.NodeStreamDown;
@@ -94,6 +95,7 @@ public final class NodeStream implements AutoCloseable {
     private final Set<Gpid> listed = new TreeSet<>();
     private @Nullable RpcStream<NodeStreamUp> stream;
     private @Nullable HostPort hint;
+    private @Nullable Departure departure;
     /** Did not answer when it was asked last. Others may still take it for the leader, and it is asked in its turn. */
     private @Nullable HostPort silent;
 
@@ -106,6 +108,7 @@ public final class NodeStream implements AutoCloseable {
     private long beatIntervalMs;
     private long beatSequence;
     private boolean welcome;
+    private boolean leaderTakesFarewell;
     /** All replicas here have heard what the leader said when this stream began. */
     private boolean told;
     /** This stream has extended the lease. */
@@ -258,6 +261,10 @@ public final class NodeStream implements AutoCloseable {
         if (old != null) {
             old.close();
         }
+        if (departure != null) {
+            closed = true;
+            departure.onStreamEnded();
+        }
         if (closed) {
             return;
         }
@@ -328,6 +335,7 @@ public final class NodeStream implements AutoCloseable {
         leaseMs = answer.getLeaseMs();
         beatIntervalMs = Math.max(10, answer.getBeatIntervalMs());
         welcome = true;
+        leaderTakesFarewell = answer.isTakesFarewell();
         hint = from;
         silent = null;
         welcomeMsMax = WELCOME_MS_MAX;
@@ -364,7 +372,7 @@ public final class NodeStream implements AutoCloseable {
     }
 
     private void onBeatReply(BeatReply reply) {
-        if (reply.getTerm() < term) {
+        if (reply.getTerm() < term || departure != null) {
             return;
         }
         Long sentAtMs = beatsSentAtMs.get(reply.getSequence());
@@ -513,6 +521,25 @@ public final class NodeStream implements AutoCloseable {
                             .setEpochs(ended.take())));
             removed.clear();
         }
+    }
+
+    /**
+     * Serves no more, and tells the leader so, which then need not wait for the end of the lease; from any thread. Completes within
+     * a second, and at once if there is no leader to tell.
+     */
+    public CompletableFuture<Void> leave() {
+        CompletableFuture<Void> left = new CompletableFuture<>();
+        loop.execute(() -> {
+            RpcStream<NodeStreamUp> open = stream;
+            if (closed || open == null || !welcome || !leaderTakesFarewell || departure != null) {
+                left.complete(null);
+                return;
+            }
+            NodeStreamUp farewell = new NodeStreamUp().setFarewell(new Farewell(identity.incarnation()));
+            departure = new Departure(loop, node::reports, () -> open.send(farewell), left);
+            departure.begin(lease);
+        });
+        return left;
     }
 
     /** Ends the stream. The lease goes on until it ends by itself, but nothing extends it. */

@@ -63,6 +63,8 @@ class NodeStreamTest {
     private long term = 1;
     private int reportPause = 1;
     private int reportsAsked;
+    private boolean takesFarewell = true;
+    private int farewells;
     private CompletableFuture<List<ReplicaReport>> everything = CompletableFuture.completedFuture(List.of());
     private final List<Long> decreesHeard = new ArrayList<>();
 
@@ -135,6 +137,53 @@ class NodeStreamTest {
         assertThat(decreesHeard).containsExactly(2L);
     }
 
+    @Test
+    void aNodeThatLeavesServesNoMoreAndCommitsItsWritesBeforeItSaysSo() throws IOException {
+        NodeStream stream = start();
+        time.advance(1_000);
+        everything = CompletableFuture.completedFuture(List.of(report(1).setLastPreparedDecree(2)));
+
+        CompletableFuture<Void> left = stream.leave();
+        time.advance(200);
+        assertThat(lease.isValid()).isFalse();
+        assertThat(farewells).isZero();
+
+        everything = CompletableFuture.completedFuture(List.of(report(2).setLastPreparedDecree(2)));
+        time.advance(100);
+        assertThat(farewells).isOne();
+        assertThat(left).as("clients still come to its primaries").isNotDone();
+        time.advance(500);
+        assertThat(left).isCompleted();
+        time.advance(2_000);
+        assertThat(stream.leader()).as("it does not register again").isNull();
+    }
+
+    @Test
+    void neitherReplicasNorALeaderThatHangKeepANodeFromLeaving() throws IOException {
+        NodeStream stream = start();
+        time.advance(1_000);
+        everything = new CompletableFuture<>();
+        network.block(SELF, leader);
+
+        CompletableFuture<Void> left = stream.leave();
+        time.advance(1_000);
+
+        assertThat(left).isCompleted();
+    }
+
+    @Test
+    void aLeaderOfAnEarlierReleaseHearsNoFarewell() throws IOException {
+        takesFarewell = false;
+        NodeStream stream = start();
+        time.advance(1_000);
+
+        CompletableFuture<Void> left = stream.leave();
+        time.advance(100);
+
+        assertThat(left).isCompleted();
+        assertThat(farewells).isZero();
+    }
+
     private static ReplicaReport report(long committed) {
         return new ReplicaReport()
                 .setGpid(Wire.gpid(new Gpid(1, 0)))
@@ -182,10 +231,14 @@ class NodeStreamTest {
                                 .setLeader(Wire.address(leader))
                                 .setLeaseMs(LEASE_MS)
                                 .setBeatIntervalMs(BEAT_MS)
+                                .setTakesFarewell(takesFarewell)
                                 .setHint("")));
                 if (leads) {
                     stream.send(new NodeStreamDown().setDirectives(new Directives(term, List.of(), true)));
                 }
+            } else if (frame.isSetFarewell()) {
+                farewells++;
+                stream.close();
             } else if (frame.isSetReport()) {
                 frame.getReport().getReplicas().forEach(said -> decreesHeard.add(said.getLastCommittedDecree()));
             } else if (frame.isSetBeat() && leads) {

@@ -1,0 +1,46 @@
+package dev.sluice.integration.process;
+
+import static dev.sluice.integration.process.ProcessCluster.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.client.Table;
+import dev.sluice.common.HostPort;
+import dev.sluice.shell.ShellCommand;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** An operator takes a replica server away: SIGTERM, then {@code forget_node}. */
+final class StoppedServerTest {
+    /** Whoever waits for one of these does not get a write through in time. */
+    private static final Map<String, String> LONG_WAITS =
+            Map.of("meta_server.node_grace_ms", "60000", "replication.prepare_timeout_ms_for_secondaries", "60000");
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void nobodyWaitsForItAndItCanBeForgotten() throws Exception {
+        try (ProcessCluster cluster = ProcessCluster.start(directory, 4, LONG_WAITS, ProcessCluster.CLIENT)) {
+            HostPort server = cluster.layout().replicaServers().get(0);
+            Table table = cluster.client().table(ProcessCluster.APP);
+            assertThat(forget(cluster, server)).as("while it runs").isNotZero();
+
+            cluster.processes().stopReplicaServer(0);
+
+            for (int i = 0; i < 32; i++) {
+                assertThat(table.put(bytes("key" + i), bytes(""), bytes("value")))
+                        .succeedsWithin(ProcessCluster.PATIENCE);
+            }
+            assertThat(forget(cluster, server)).isZero();
+            assertThat(cluster.admin().listNodes()).hasSize(2).doesNotContainKey(server);
+        }
+    }
+
+    private static int forget(ProcessCluster cluster, HostPort server) {
+        return new CommandLine(new ShellCommand())
+                .execute("--meta", cluster.layout().metaServers().get(0).toString(), "-c", "forget_node " + server);
+    }
+}

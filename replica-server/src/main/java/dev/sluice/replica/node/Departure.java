@@ -1,0 +1,98 @@
+package dev.sluice.replica.node;
+
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.wire.internal.ReplicaReport;
+import dev.sluice.wire.internal.ReplicaRole;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The orderly end of a node: it gives up its lease, lets its primaries commit the writes that they have taken, and says farewell to
+ * the leader.
+ *
+ * <p>Only the first step is needed for safety: from then on it is a node whose lease has ended. The second spares clients writes of
+ * unknown outcome. For the same reason a node with primaries stays a moment longer: until the leader has named others, clients come
+ * here, and can try again after a refusal but not always after a broken connection. Runs on the control loop.
+ */
+final class Departure {
+    private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
+    private static final long WRITES_MS_MAX = 500;
+    private static final long LEADER_MS_MAX = 500;
+    private static final long LOOK_EVERY_MS = 5;
+
+    private final EventLoop loop;
+    private final Supplier<CompletableFuture<List<ReplicaReport>>> reports;
+    private final Runnable farewell;
+    private final CompletableFuture<Void> left;
+    private boolean hadPrimaries;
+    private boolean said;
+    private boolean streamEnded;
+
+    /** @param left is completed when there is nothing more to wait for */
+    Departure(
+            EventLoop loop,
+            Supplier<CompletableFuture<List<ReplicaReport>>> reports,
+            Runnable farewell,
+            CompletableFuture<Void> left) {
+        this.loop = loop;
+        this.reports = reports;
+        this.farewell = farewell;
+        this.left = left;
+    }
+
+    void begin(Lease lease) {
+        LOG.info("This server serves no more, and leaves its partitions to the other members");
+        lease.giveUp();
+        loop.schedule(WRITES_MS_MAX, this::sayFarewell);
+        awaitWrites();
+    }
+
+    /** The leader has heard it, or cannot any more. */
+    void onStreamEnded() {
+        streamEnded = true;
+        if (!said || !hadPrimaries) {
+            left.complete(null);
+        }
+    }
+
+    private void awaitWrites() {
+        var unused = reports.get()
+                .whenComplete((all, failure) -> loop.execute(() -> {
+                    if (all == null) {
+                        LOG.warn("Cannot say whether writes are under way", failure);
+                        sayFarewell();
+                        return;
+                    }
+                    hadPrimaries |= all.stream().anyMatch(replica -> replica.getRole() == ReplicaRole.PRIMARY);
+                    if (all.stream().noneMatch(Departure::hasWritesUnderWay)) {
+                        sayFarewell();
+                    } else if (!said && !left.isDone()) {
+                        loop.schedule(LOOK_EVERY_MS, this::awaitWrites);
+                    }
+                }));
+    }
+
+    private static boolean hasWritesUnderWay(ReplicaReport replica) {
+        return replica.getRole() == ReplicaRole.PRIMARY
+                && replica.getLastPreparedDecree() > replica.getLastCommittedDecree();
+    }
+
+    private void sayFarewell() {
+        if (said || left.isDone()) {
+            return;
+        }
+        said = true;
+        farewell.run();
+        loop.schedule(LEADER_MS_MAX, () -> {
+            left.complete(null);
+            if (!streamEnded) {
+                LOG.warn(
+                        "The meta leader does not answer within {} ms: clients may have to wait for node_grace_ms",
+                        LEADER_MS_MAX);
+            }
+        });
+    }
+}
