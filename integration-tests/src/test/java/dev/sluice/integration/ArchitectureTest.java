@@ -16,6 +16,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.util.Random;
 import java.util.Set;
 
@@ -155,6 +156,13 @@ final class ArchitectureTest {
             .should()
             .callConstructor(Random.class)
             .because("randomness is a parameter of a pure core");
+
+    @ArchTest
+    static final ArchRule NOBODY_LOOKS_FOR_A_MOUNT_POINT = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .areAssignableTo(FileStore.class)
+            .because("a chroot or a container may not list it: LocalFileSystem tells the size of a disk without");
 
     private static DescribedPredicate<JavaClass> ours(String... allowed) {
         return new DescribedPredicate<>("are of another module") {

@@ -99,8 +99,10 @@ final class PendingCall<R extends TBase<?, ?>> {
 
     void complete(ReplyFrame frameOfReply) {
         if (!frameOfReply.error().isOk()) {
-            future.completeExceptionally(
-                    new RpcException(frameOfReply.error(), rpc + " was answered with a header error"));
+            String why = frameOfReply.error() == ErrorCode.ERR_ACL_DENY
+                    ? " is denied to this client; the log of the server says as whom it came, and which right it lacks"
+                    : " was answered with a header error";
+            future.completeExceptionally(new RpcException(frameOfReply.error(), rpc + why));
             return;
         }
         try {

@@ -3,6 +3,7 @@ package dev.sluice.dist.doctor;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.view.AppHealth;
 import dev.sluice.replica.ReplicaOptions;
@@ -20,6 +21,8 @@ import java.util.stream.Collectors;
 /** What a running cluster says of itself. */
 final class ClusterChecks {
     private static final long CLOCKS_APART_MS = 2_000;
+    private static final String START_IT =
+            "start it, or look into its log ('journalctl -u sluice-meta -u sluice-replica')";
 
     private ClusterChecks() {}
 
@@ -36,21 +39,22 @@ final class ClusterChecks {
                     servers.add(node.getKey());
                     withDisks.add(node.getKey());
                 } else {
-                    findings.add(silent(node.getKey(), "the meta leader does not hear from it"));
+                    findings.add(Finding.problem(
+                            node.getKey().toString(),
+                            "the meta leader does not hear from it",
+                            START_IT + "; if it is gone for good, 'forget_node " + node.getKey() + "' in the shell"));
                 }
             }
         } catch (ClientException e) {
-            return List.of(Finding.problem(
-                    "cluster",
-                    String.valueOf(e.getMessage()),
-                    "start the meta servers, more than half of them, or name them with --meta"));
+            return List.of(unanswered(
+                    "cluster", e, "start the meta servers, more than half of them, or name them with --meta"));
         }
         Map<HostPort, ServerState> states = new TreeMap<>();
         for (HostPort server : servers) {
             try {
                 states.put(server, ServerState.ask(admin, server));
             } catch (ClientException e) {
-                findings.add(silent(server, String.valueOf(e.getMessage())));
+                findings.add(unanswered(server.toString(), e, START_IT));
             }
         }
         findings.addAll(servers(states));
@@ -58,7 +62,7 @@ final class ClusterChecks {
             try {
                 findings.addAll(disks(server, admin.diskInfo(server, "").getDiskInfos()));
             } catch (ClientException e) {
-                findings.add(silent(server, String.valueOf(e.getMessage())));
+                findings.add(unanswered(server.toString(), e, START_IT));
             }
         }
         for (AppInfo app : admin.listApps(AppStatus.AS_AVAILABLE)) {
@@ -138,8 +142,13 @@ final class ClusterChecks {
                         + " -d' in the shell shows which partitions");
     }
 
-    private static Finding silent(HostPort server, String fact) {
+    /** A server that denies a question runs: it needs other advice than one that is silent. */
+    private static Finding unanswered(String about, ClientException failure, String ifSilent) {
         return Finding.problem(
-                server.toString(), fact, "start it, or look into its log ('journalctl -u sluice-replica')");
+                about,
+                String.valueOf(failure.getMessage()),
+                failure.error() == ErrorCode.ERR_ACL_DENY
+                        ? "run this with the certificate of a server, or of one of the super_users (--tls-certificate, --tls-key)"
+                        : ifSilent);
     }
 }

@@ -1,10 +1,10 @@
 package dev.sluice.dist.doctor;
 
+import dev.sluice.common.file.LocalFileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -31,9 +31,9 @@ final class DirectoryCheck {
         Path existing = existing(directory);
         try {
             long[] micros = syncs(existing);
-            FileStore disk = Files.getFileStore(existing);
+            LocalFileSystem files = new LocalFileSystem();
             return List.of(
-                    space(about, disk.getUsableSpace(), disk.getTotalSpace(), freePercentMin),
+                    space(about, files.usableBytes(existing), files.totalBytes(existing), freePercentMin),
                     sync(about, micros[SYNCS / 2], micros[SYNCS - 1]));
         } catch (AccessDeniedException e) {
             return List.of(Finding.problem(

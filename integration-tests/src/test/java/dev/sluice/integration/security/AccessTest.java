@@ -18,6 +18,7 @@ import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.security.Tls;
 import dev.sluice.common.security.TlsSettings;
+import dev.sluice.dist.doctor.DoctorCommand;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.replica.ReplicaOptions;
@@ -25,6 +26,8 @@ import dev.sluice.replica.ReplicaServer;
 import dev.sluice.wire.admin.NodeStatus;
 import dev.sluice.wire.internal.MetaImageRequest;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -42,6 +45,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** What a cluster with access control lets whom do. */
 @Timeout(120)
@@ -127,6 +131,24 @@ class AccessTest {
                     .isNotEmpty();
             assertThatDenied(() -> as("olga").admin().remoteCommand(server, "help", List.of()));
         }
+    }
+
+    @Test
+    void theDoctorDoesNotTakeAServerThatDeniesForOneThatIsDown() throws Exception {
+        TlsSettings oscar = authority.issue("oscar");
+        StringWriter out = new StringWriter();
+
+        new CommandLine(new DoctorCommand())
+                .setOut(new PrintWriter(out))
+                .execute(
+                        "--meta=" + meta,
+                        "--tls-trusted=" + authority.trusted(),
+                        "--tls-certificate=" + oscar.identity().certificate(),
+                        "--tls-key=" + oscar.identity().key());
+
+        assertThat(out.toString())
+                .contains("is denied to this client", "one of the super_users")
+                .doesNotContain("start it");
     }
 
     @Test
