@@ -151,7 +151,7 @@ public final class MetaServer implements AutoCloseable {
         MetaLeader owner = new MetaLeader(loop, watch.guard(raft), this::onFatal);
         leader = owner;
 
-        BlockStores stores = new BlockStores(blockServices());
+        BlockStores stores = BlockStores.configured(blockServices());
         StoreThreads threads = new StoreThreads();
         blockStores = stores;
         storeThreads = threads;

@@ -315,6 +315,6 @@ public final class ReplicaServer implements AutoCloseable {
                     config.get(ReplicaOptions.BLOCK_SERVICE_TYPE.in(name)),
                     config.get(ReplicaOptions.BLOCK_SERVICE_ARGS.in(name))));
         }
-        return new BlockStores(services);
+        return BlockStores.configured(services);
     }
 }

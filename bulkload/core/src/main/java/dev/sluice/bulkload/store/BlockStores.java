@@ -3,6 +3,7 @@ package dev.sluice.bulkload.store;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.config.ConfigException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,15 @@ public final class BlockStores implements AutoCloseable {
                         + "; others are installed first (bin/sluice plugin s3, bin/sluice plugin hdfs)");
             }
             this.services.put(service.name(), service);
+        }
+    }
+
+    /** Those of a server. A type that it does not have is a {@link ConfigException}, which ends its start with one line. */
+    public static BlockStores configured(Collection<BlockService> services) {
+        try {
+            return new BlockStores(services);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 

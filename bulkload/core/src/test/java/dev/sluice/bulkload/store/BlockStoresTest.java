@@ -1,0 +1,16 @@
+package dev.sluice.bulkload.store;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.common.config.ConfigException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BlockStoresTest {
+    @Test
+    void aServerWithoutThePluginOfAStoreHasAWrongConfiguration() {
+        assertThatThrownBy(() -> BlockStores.configured(List.of(BlockService.of("far", "s3_service", ""))))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("bin/sluice plugin s3");
+    }
+}
