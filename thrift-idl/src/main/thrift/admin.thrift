@@ -510,6 +510,7 @@ struct ListedBackup {
     5: string message = "";          // why it is not good
     6: i64 rows;
     7: i64 bytes;
+    8: i64 parentEpoch;              // 0: none
 }
 
 struct ListBackupsResponse {

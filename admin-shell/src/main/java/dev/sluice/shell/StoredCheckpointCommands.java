@@ -78,7 +78,7 @@ final class StoredCheckpointCommands {
                     .filter(StoredCheckpoint::isGood)
                     .forEach(each ->
                             newest.merge(each.app(), each, (one, other) -> one.epoch() >= other.epoch() ? one : other));
-            TextTable all = TextTable.columns("checkpoints", "epoch", "app", "time", "size", "rows", "state");
+            TextTable all = TextTable.columns("checkpoints", "epoch", "app", "time", "size", "rows", "state", "parent");
             for (StoredCheckpoint each : found) {
                 all.add(
                         each.epoch(),
@@ -86,7 +86,8 @@ final class StoredCheckpointCommands {
                         session.time(each.epoch()),
                         !each.isGood() ? "-" : session.json(json) ? each.bytes() : Figures.bytes(each.bytes()),
                         each.isGood() ? each.rows() : "-",
-                        !each.isGood() ? each.fault() : each.equals(newest.get(each.app())) ? "newest good" : "good");
+                        !each.isGood() ? each.fault() : each.equals(newest.get(each.app())) ? "newest good" : "good",
+                        each.parentEpoch() == 0 ? "-" : each.parentEpoch());
             }
             TextTable ages = TextTable.columns("newest_good", "app", "epoch", "age", "place");
             long nowMs = new SystemClock().wallMs();

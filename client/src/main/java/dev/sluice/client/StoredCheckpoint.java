@@ -10,8 +10,15 @@ import dev.sluice.wire.admin.ListedBackup;
  * @param place as a person would look for it
  * @param fault why it cannot be restored; empty if all of it is there
  * @param bytes of its files
+ * @param parentEpoch of the checkpoint that it was compared with, to write only what had changed; 0 for none. It does not need that one
  */
-public record StoredCheckpoint(long epoch, String app, String place, String fault, long rows, long bytes) {
+public record StoredCheckpoint(
+        long epoch, String app, String place, String fault, long rows, long bytes, long parentEpoch) {
+    /** One without a parent. */
+    public StoredCheckpoint(long epoch, String app, String place, String fault, long rows, long bytes) {
+        this(epoch, app, place, fault, rows, bytes, 0);
+    }
+
     /** True if it can be restored: every file is there with its size. */
     public boolean isGood() {
         return fault.isEmpty();
@@ -24,6 +31,7 @@ public record StoredCheckpoint(long epoch, String app, String place, String faul
                 listed.getPlace(),
                 listed.isGood() ? "" : listed.getMessage(),
                 listed.getRows(),
-                listed.getBytes());
+                listed.getBytes(),
+                listed.getParentEpoch());
     }
 }

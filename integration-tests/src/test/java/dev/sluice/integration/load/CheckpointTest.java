@@ -19,10 +19,20 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.NettyRpcClient;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.RpcIo;
+import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.fileset.FilesetCommand;
+import dev.sluice.wire.admin.QueryBackupStatusRequest;
+import dev.sluice.wire.admin.QueryRestoreRequest;
+import dev.sluice.wire.admin.StartBackupAppRequest;
+import dev.sluice.wire.admin.StartRestoreRequest;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -39,6 +49,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.thrift.TBase;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -214,6 +225,9 @@ final class CheckpointTest {
         cluster.put(app, LoadCluster.key(1), "second");
         long second = save().epoch();
         assertThat(second).isGreaterThan(first);
+        assertThat(checkpoints().list(app))
+                .extracting(StoredCheckpoint::parentEpoch)
+                .containsExactly(first, 0L);
 
         checkpoints().restore(copy, CheckpointSource.newest(backups.toString()).at(first));
         checkpoints().restore(copy + "2", new CheckpointSource(backups.toString(), 0, app, 0));
@@ -221,6 +235,44 @@ final class CheckpointTest {
         awaitRestored(copy + "2");
         assertThat(cluster.get(copy, LoadCluster.key(1))).isEqualTo("loaded-1");
         assertThat(cluster.get(copy + "2", LoadCluster.key(1))).isEqualTo("second");
+    }
+
+    /** With none of our own fields, as the commands backup, query-backup-status and restore of its admin tool ask. */
+    @Test
+    void theCallsOfPegasusSaveAndRestore() throws Exception {
+        fill(Map.of());
+        int appId = cluster.client().admin().app(app).getAppId();
+        long backupId = ask(
+                        AdminRpcs.START_BACKUP_APP,
+                        new StartBackupAppRequest(OneboxLayout.PROVIDER, appId).setBackupPath(backups.toString()))
+                .getBackupId();
+        awaitEnd();
+
+        assertThat(ask(AdminRpcs.QUERY_BACKUP_STATUS, new QueryBackupStatusRequest(appId).setBackupId(backupId))
+                        .getBackupItems())
+                .singleElement()
+                .matches(item -> item.getBackupId() == backupId && item.getEndTimeMs() > 0 && !item.isIsBackupFailed());
+
+        int copyId = ask(
+                        AdminRpcs.START_RESTORE,
+                        new StartRestoreRequest("onebox", "", backupId, app, appId, copy, OneboxLayout.PROVIDER, false)
+                                .setRestorePath(backups.toString()))
+                .getAppid();
+        awaitRestored(copy);
+
+        assertThat(ask(AdminRpcs.QUERY_RESTORE_STATUS, new QueryRestoreRequest(copyId))
+                        .getRestoreProgress())
+                .hasSize(PARTITIONS)
+                .containsOnly(1000);
+        assertThat(digests(copy)).isEqualTo(digests(app));
+    }
+
+    private static <Q extends TBase<?, ?>, R extends TBase<?, ?>> R ask(Rpc<Q, R> call, Q request) {
+        try (RpcIo io = RpcIo.start("admin-tool", 1);
+                NettyRpcClient rpc = new NettyRpcClient(io, null, RpcLimits.DEFAULT)) {
+            return rpc.call(cluster.metaServer(), call, RequestHeader.toServer(30_000), request)
+                    .join();
+        }
     }
 
     /** A file that is cut, gone or not there yet makes a checkpoint one that is not good, and the list says which file. */

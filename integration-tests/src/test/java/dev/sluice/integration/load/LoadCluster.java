@@ -130,7 +130,7 @@ final class LoadCluster implements AutoCloseable {
         assertThat(command(metaServer(), FAULT_POINT, point, "release")).contains("\"ok\"");
     }
 
-    private HostPort metaServer() {
+    HostPort metaServer() {
         return onebox.layout().metaServers().get(0);
     }
 

@@ -168,7 +168,9 @@ public final class ListHandler {
             return listed.setMessage(isBeingWritten ? "is being written" : "was not completed");
         }
         try {
-            FileSetSource.Contents contents = new FileSetSource(store, entry.location()).requireWhole();
+            FileSetSource source = new FileSetSource(store, entry.location());
+            FileSetSource.Contents contents = source.requireWhole();
+            listed.setParentEpoch(source.readOrigin().parentEpoch());
             return listed.setGood(true).setRows(contents.rows()).setBytes(contents.bytes());
         } catch (SourceException e) {
             return listed.setMessage(String.valueOf(e.getMessage()));

@@ -278,10 +278,11 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
         Save save = known.save;
         BulkLoadInfo info = new BulkLoadInfo(BulkLoadInfo.UNBOUND, save.appName(), app.partitionCount())
                 .withSavedApp(new SavedApp(save.epoch(), app.maxReplicaCount(), app.envs()));
+        long parentEpoch = SaveParents.checkpointOf(leader.state(), save);
         String clusterId = leader.state().clusterId();
         storeThreads.apply(save.provider()).execute(() -> {
             try {
-                List<Manifest> manifests = set(save, clusterId, known.stop).complete(info, digests);
+                List<Manifest> manifests = set(save, clusterId, known.stop).complete(info, digests, parentEpoch);
                 long rows = manifests.stream()
                         .mapToLong(manifest -> manifest.rows().orElse(0))
                         .sum();

@@ -58,4 +58,11 @@ final class SaveParents {
                 .filter(load -> !load.plan().isRollback() && load.plan().hasFullChecks())
                 .filter(load -> load.plan().source().provider().equals(save.provider()));
     }
+
+    /** The epoch of the checkpoint that it goes on from; 0 if that is none, or a load. */
+    static long checkpointOf(MetaState state, Save save) {
+        boolean isCheckpoint =
+                state.checkpointsOf(save.appId()).made().stream().anyMatch(made -> made.epoch() == save.parentEpoch());
+        return isCheckpoint ? save.parentEpoch() : 0;
+    }
 }

@@ -3,6 +3,7 @@ package dev.sluice.bulkload.build;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.Origin;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.store.BlockStore;
@@ -78,13 +79,19 @@ public final class UploadedSet {
      * @param digests of the manifests, by partition
      */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests) throws IOException {
+        return complete(info, digests, 0);
+    }
+
+    /** The same for a checkpoint that goes on from that one. */
+    public List<Manifest> complete(BulkLoadInfo info, List<String> digests, long parentEpoch) throws IOException {
         if (!isThere()) {
             List<Manifest> manifests = readAll(digests);
             ParallelFiles.forEach(
                     IntStream.range(0, manifests.size()).boxed().toList(),
                     i -> files.put(location.manifestPath(i), manifests.get(i).toJson()));
             try {
-                files.putNew(location.infoPath(), info.withManifests(manifests).toJsonBy(clusterId));
+                files.putNew(
+                        location.infoPath(), info.withManifests(manifests).toJson(new Origin(clusterId, parentEpoch)));
             } catch (IOException e) {
                 // The answer may have been lost, or somebody else was first.
                 if (!isThere()) {
@@ -119,7 +126,7 @@ public final class UploadedSet {
         if (clusterId.isEmpty() || !isThere()) {
             return false;
         }
-        String writer = read(source::readWriter);
+        String writer = read(source::readOrigin).clusterId();
         return !writer.isEmpty() && !writer.equals(clusterId);
     }
 

@@ -32,7 +32,6 @@ public record BulkLoadInfo(
     public static final int VALUE_VERSION = 1;
 
     private static final String SAVED_APP = "checkpoint";
-    private static final String WRITER = "written_by";
 
     /** What stands for the partition count of a set that takes the place of another, see {@link #toJsonInSwitch}. */
     private static final int IN_SWITCH = 0;
@@ -171,17 +170,12 @@ public record BulkLoadInfo(
 
     /** The file's content. */
     public byte[] toJson() {
-        return toJsonBy("");
+        return toJson(Origin.UNKNOWN);
     }
 
-    /** The same with the id of the cluster that writes it, unless that is empty. It says nothing of the set, and copies need not keep it. */
-    public byte[] toJsonBy(String clusterId) {
-        return toJson(partitionCount, clusterId);
-    }
-
-    /** What {@link #toJsonBy} was given. */
-    public static String writerOf(String path, byte[] content) throws SourceException {
-        return SetJson.parse(path, content, BYTES_MAX).textOr(WRITER, "");
+    /** The same with how it came to be. */
+    public byte[] toJson(Origin origin) {
+        return toJson(partitionCount, origin);
     }
 
     /**
@@ -192,10 +186,10 @@ public record BulkLoadInfo(
         if (manifestDigests.isEmpty()) {
             throw new IllegalStateException("a description without the digests of its manifests");
         }
-        return toJson(IN_SWITCH, "");
+        return toJson(IN_SWITCH, Origin.UNKNOWN);
     }
 
-    private byte[] toJson(int writtenPartitionCount, String clusterId) {
+    private byte[] toJson(int writtenPartitionCount, Origin origin) {
         ObjectNode json = SetJson.MAPPER.createObjectNode();
         json.put("app_id", appId);
         json.put("app_name", appName);
@@ -210,9 +204,7 @@ public record BulkLoadInfo(
                     json.putObject(SAVED_APP).put("epoch", app.epoch()).put("replicas", app.maxReplicaCount());
             app.envs().forEach(saved.putObject("envs")::put);
         });
-        if (!clusterId.isEmpty()) {
-            json.put(WRITER, clusterId);
-        }
+        origin.putInto(json);
         if (!signature.isEmpty()) {
             json.put("signature", signature);
         }

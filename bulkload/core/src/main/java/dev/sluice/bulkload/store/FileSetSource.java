@@ -3,6 +3,7 @@ package dev.sluice.bulkload.store;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.Origin;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.common.ErrorCode;
@@ -31,10 +32,10 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
                 path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
     }
 
-    /** The id of the cluster that has written the description; empty if that does not say. */
-    public String readWriter() throws SourceException {
+    /** How it came to be, as far as the description says. */
+    public Origin readOrigin() throws SourceException {
         String path = location.infoPath();
-        return BulkLoadInfo.writerOf(
+        return Origin.parse(
                 path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
     }
 
