@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.build;
 
-import java.util.Arrays;
 import java.util.BitSet;
 
 /**
@@ -83,10 +82,9 @@ final class KeySort {
         }
         long places = Long.highestOneBit(to - from) * 2 - 1;
         for (int i = from; i < to; i++) {
-            // Longs are sorted with their sign.
-            scratch[i] = ((keys.word(rows[i], shared) & ~places) | (i - from)) ^ Long.MIN_VALUE;
+            scratch[i] = (keys.word(rows[i], shared) & ~places) | (i - from);
         }
-        Arrays.sort(scratch, from, to);
+        RadixSort.sort(scratch, from, to);
         long before = 0;
         for (int i = from; i < to; i++) {
             long number = scratch[i] & ~places;
