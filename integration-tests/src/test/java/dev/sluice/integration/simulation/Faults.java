@@ -2,6 +2,7 @@ package dev.sluice.integration.simulation;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.testing.SimulatedNetwork.Weather;
+import dev.sluice.replica.ReplicaWiring;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,6 +27,7 @@ final class Faults {
     private final HostPort client;
     private final boolean logFsync;
     private boolean healed;
+    private @Nullable SimulatedProcess leaving;
     private @Nullable SimulatedNode powerless;
     private long disksFailUntilMs;
 
@@ -85,6 +87,35 @@ final class Faults {
         }
     }
 
+    /** In some runs, for which the others need not be drawn anew: a node is asked to end, and tells the leader. */
+    void stopInOrder() {
+        Chance ofStops = cluster.chance().fork("orderly stops");
+        if (ofStops.oneIn(3)) {
+            later(
+                    ofStops.between(500, 4_000),
+                    () -> stopInOrder(
+                            cluster.nodes().get(ofStops.nextInt(cluster.nodes().size()))));
+        }
+    }
+
+    private void stopInOrder(SimulatedNode node) {
+        ReplicaWiring wired = node.wired();
+        SimulatedProcess process = node.machine().process();
+        if (wired == null || process == null || isFragile()) {
+            return;
+        }
+        count("fault: replica server stopped in order");
+        world.tell(node + " is asked to end");
+        leaving = process;
+        var unused = wired.stream().leave().thenRun(() -> world.time().schedule(0, () -> endLeaving(node)));
+    }
+
+    private void endLeaving(SimulatedNode node) {
+        if (leaving != null && leaving.equals(node.machine().process())) {
+            killNow(node);
+        }
+    }
+
     private void renewNextMeta(Chance ofMembers) {
         int index = ofMembers.nextInt(cluster.metas().size());
         if (cluster.journals().renew(index)) {
@@ -131,6 +162,7 @@ final class Faults {
         cluster.network().heal();
         cluster.network().setWeather(Weather.FINE);
         for (SimulatedNode node : cluster.nodes()) {
+            endLeaving(node);
             node.machine().mendDisk();
             resume(node.machine());
             if (!node.machine().isAlive()) {
@@ -254,6 +286,7 @@ final class Faults {
 
     private boolean isCalm(String faults) {
         return faults.isEmpty()
+                && (leaving == null || !leaving.isAlive())
                 && cluster.nodes().stream().allMatch(cluster::isInTouch)
                 && cluster.network().isWhole();
     }

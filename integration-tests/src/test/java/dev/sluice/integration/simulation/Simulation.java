@@ -72,6 +72,7 @@ final class Simulation {
         faults.loseDisk();
         faults.breakCheckpoints();
         faults.renewMetas();
+        faults.stopInOrder();
         cluster.world().runUntil(cluster.world().nowMs() + faultyMs);
         faults.heal();
         cluster.world().runUntil(cluster.world().nowMs() + CALM_MS);

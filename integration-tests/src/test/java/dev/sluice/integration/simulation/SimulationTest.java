@@ -110,6 +110,7 @@ final class SimulationTest {
             "fault: disk error",
             "fault: disk lost in a load",
             "fault: all replica servers killed",
+            "fault: replica server stopped in order",
             "fault: meta server replaced",
             "fault: meta server killed at its disk",
             "images made",
