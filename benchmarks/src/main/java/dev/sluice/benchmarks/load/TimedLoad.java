@@ -28,6 +28,19 @@ record TimedLoad(long startNanos, long unpublishedNanos, long succeededNanos, lo
     static TimedLoad run(
             String title, AdminClient admin, LoadSource source, long bytes, StopSignal stop, Listener listener)
             throws StoppedException {
+        return run(title, admin, source, bytes, POLL_MS, stop, listener);
+    }
+
+    /** @param downloadPollMs between two queries before the publish; each takes processor time from the load */
+    static TimedLoad run(
+            String title,
+            AdminClient admin,
+            LoadSource source,
+            long bytes,
+            long downloadPollMs,
+            StopSignal stop,
+            Listener listener)
+            throws StoppedException {
         long start = System.nanoTime();
         long unpublished = start;
         long succeeded = 0;
@@ -52,7 +65,7 @@ record TimedLoad(long startNanos, long unpublishedNanos, long succeededNanos, lo
                     requireSucceeded(status);
                     return new TimedLoad(start, unpublished, succeeded, System.nanoTime());
                 }
-                stop.sleep(POLL_MS);
+                stop.sleep(isBeforePublish(status) ? downloadPollMs : POLL_MS);
             }
         }
     }

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 final class VisibleRun {
     private static final String APP = "visible";
     private static final String CLUSTER = "benchmark";
+    private static final long DOWNLOAD_POLL_MS = 50;
     private static final int FIRST_READS = 16;
     private static final int ROWS_READ_BACK_MAX = 2_000;
     /** Of what a build touches: its memory, the files on their way, and those in the store. */
@@ -118,6 +119,7 @@ final class VisibleRun {
                     cluster.admin(),
                     LoadSource.merge(APP, CLUSTER, OneboxLayout.PROVIDER, root.toString()),
                     Cluster.REPLICAS * input.bytes(),
+                    DOWNLOAD_POLL_MS,
                     stop,
                     () -> {
                         long loaded = System.nanoTime();
