@@ -168,7 +168,12 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private void onChanged(@Nullable AppLoad old, AppLoad load) {
         AppPhase before = old != null && old.loadId() == load.loadId() ? old.phase() : null;
         if (old == null || !load.phase().equals(before)) {
-            LOG.info("app {}: load {} {} -> {}", load.plan().appId(), load.loadId(), before, load.phase());
+            LOG.info(
+                    "app {}: load {} {} -> {}",
+                    load.plan().appId(),
+                    load.loadId(),
+                    before == null ? "New" : before,
+                    load.phase());
             turns.give(); // before the directives of the new phase go out
             reconsider(load);
         } else {
