@@ -4,6 +4,8 @@ import dev.sluice.bulkload.repack.SstRepacker;
 import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.work.LoadThreads;
+import dev.sluice.bulkload.work.ProcessorTurns;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.CommandHandler;
 import dev.sluice.common.command.CommandThreads;
@@ -81,6 +83,10 @@ public final class ReplicaServer implements AutoCloseable {
     /** Leaving has a limit of its own; this one is for a control loop that is stuck. */
     private static final long LEAVE_MS_MAX = 2_000;
 
+    /** The processors are those of all servers in this process. */
+    private static final Turns ALL_PROCESSORS_BUT_ONE =
+            new ProcessorTurns(Math.max(1, Runtime.getRuntime().availableProcessors() - 1), new SystemClock());
+
     private final Config config;
     private final FileSystem files;
     private final SystemClock clock = new SystemClock();
@@ -143,7 +149,7 @@ public final class ReplicaServer implements AutoCloseable {
                 closing(new RocksEngineFactory(engineOptions(), faults, openFiles.engineFilesMax()));
         BlockStores stores = closing(blockStores());
         ThreadEventLoop control = closing(new ThreadEventLoop("replica-control-" + address.port()));
-        NodeThrottle throttle = new NodeThrottle(config, clock);
+        NodeThrottle throttle = new NodeThrottle(config, clock, ALL_PROCESSORS_BUT_ONE);
         NodeLoads loads = closing(new NodeLoads(new NodeLoads.World(
                 files,
                 disks::ledger,

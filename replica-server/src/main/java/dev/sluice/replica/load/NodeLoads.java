@@ -119,7 +119,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         this.deaths = new DeathsAtWork(world.files, world.atWork);
         this.slots = new DownloadSlots(deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)));
         this.downloader = downloader;
-        this.verifier = new PartitionVerifier(world.files);
+        this.verifier = new PartitionVerifier(world.files, world.throttle.budget()::takeTurn);
         this.workers = workers;
         this.deleter = deleter;
         this.own = own;

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.throttle.AdaptiveLimit;
 import dev.sluice.bulkload.throttle.ThrottleSettings;
 import dev.sluice.bulkload.throttle.ThrottleState;
 import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.metrics.LatencyMeter;
@@ -30,6 +31,7 @@ public final class NodeThrottle {
 
     private final Config config;
     private final Clock clock;
+    private final Turns besideReads;
     private final TransferThrottle budget;
     private final Recorder reads = new Recorder(AdaptiveLimit.READ_MICROS_MAX, AdaptiveLimit.READ_DIGITS);
     private final AtomicLong cuts = new AtomicLong();
@@ -43,6 +45,12 @@ public final class NodeThrottle {
 
     /** A throttle with the options of {@link ThrottleOptions}, whose changes count at once. */
     public NodeThrottle(Config config, Clock clock) {
+        this(config, clock, Turns.ANY_TIME);
+    }
+
+    /** @param besideReads in which loads compute as long as clients read */
+    public NodeThrottle(Config config, Clock clock, Turns besideReads) {
+        this.besideReads = besideReads;
         this.config = config;
         this.clock = clock;
         this.limit = new AdaptiveLimit(settings(), clock.nowMs());
@@ -94,6 +102,8 @@ public final class NodeThrottle {
     private void take(ThrottleState next) {
         ThrottleState before = state;
         state = next;
+        boolean isRead = next.readP99Micros() > 0;
+        budget.setTurns(isRead && config.get(ThrottleOptions.ADAPTIVE) ? besideReads : Turns.ANY_TIME);
         if (next.bytesPerSecond() != before.bytesPerSecond()) {
             budget.setBytesPerSecondMax(next.bytesPerSecond());
         }

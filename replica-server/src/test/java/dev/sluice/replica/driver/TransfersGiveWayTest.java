@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.throttle.ThrottleState.Reason;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.command.RemoteCommands;
@@ -50,11 +52,12 @@ class TransfersGiveWayTest {
     private final RpcHandlers handlers = new RpcHandlers();
     private final RemoteCommands commands = new RemoteCommands(ServerInfo.startedAt(0));
     private int answered;
+    private int turns;
 
     TransfersGiveWayTest() throws IOException {
         node = new OneNode(OneNode.DISK1);
         clock = new ReadClock(node.time);
-        throttle = new NodeThrottle(config, node.time);
+        throttle = new NodeThrottle(config, node.time, stop -> () -> turns++);
     }
 
     @BeforeEach
@@ -78,6 +81,17 @@ class TransfersGiveWayTest {
         node.tell(P, 1, OneNode.SELF, List.of());
         assertThat(node.put(P, KEY, new byte[20])).isEqualTo(ErrorCode.ERR_OK);
         quietTime();
+    }
+
+    @Test
+    void loadsTakeTurnsOnlyWhileClientsRead() throws StoppedException {
+        throttle.budget().takeTurn(new StopSignal()).close();
+        assertThat(turns).isEqualTo(1);
+
+        node.time.advance(6_000);
+
+        throttle.budget().takeTurn(new StopSignal()).close();
+        assertThat(turns).isEqualTo(1);
     }
 
     @Test

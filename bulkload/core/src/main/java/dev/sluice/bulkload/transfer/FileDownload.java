@@ -8,6 +8,7 @@ import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.file.DiskLedger;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
@@ -220,8 +221,7 @@ final class FileDownload {
             }
             int length = content.get().remaining();
             downloader.throttle.acquire(length, stop);
-            crc.update(content.get().duplicate());
-            write(target, content.get(), written);
+            write(target, content.get(), written, false);
             meter.onRelayed(file, length);
             written += length;
         }
@@ -245,9 +245,17 @@ final class FileDownload {
         }
     }
 
-    private void write(FileSystem.File target, ByteBuffer content, long position) throws IOException {
+    /** Hashes the next bytes, and writes them. */
+    private void write(FileSystem.File target, ByteBuffer content, long position, boolean withMd5)
+            throws IOException, StoppedException {
         int bytes = content.remaining();
-        target.write(content, position);
+        try (Turns.Turn ignored = downloader.throttle.takeTurn(stop)) {
+            crc.update(content.duplicate());
+            if (withMd5) {
+                digest.update(content.duplicate());
+            }
+            target.write(content, position);
+        }
         claim.written(bytes);
         copy.onMoved(bytes);
         unsyncedBytes += bytes;
@@ -361,11 +369,7 @@ final class FileDownload {
                 }
                 buffer.flip();
                 meter.onFetched(file, wanted);
-                crc.update(buffer.duplicate());
-                if (hasToMatchMd5) {
-                    digest.update(buffer.duplicate());
-                }
-                write(target, buffer, written);
+                write(target, buffer, written, hasToMatchMd5);
                 written += wanted;
             }
         }
@@ -408,8 +412,7 @@ final class FileDownload {
                 }
                 Piece piece = join(window.removeFirst());
                 try {
-                    write(target, ByteBuffer.wrap(piece.buffer, 0, piece.length), written);
-                    update(piece.buffer, piece.length);
+                    write(target, ByteBuffer.wrap(piece.buffer, 0, piece.length), written, hasToMatchMd5);
                     written += piece.length;
                 } finally {
                     downloader.buffers.giveBack(piece.buffer);

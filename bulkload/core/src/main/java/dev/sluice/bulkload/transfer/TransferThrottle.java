@@ -2,6 +2,7 @@ package dev.sluice.bulkload.transfer;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.time.Clock;
 
 /**
@@ -22,6 +23,7 @@ public final class TransferThrottle {
     private double tokens;
     private long refilledAtMs;
     private long passedBytes;
+    private volatile Turns turns = Turns.ANY_TIME;
 
     /** At most that many bytes per second; 0 is no limit. */
     public TransferThrottle(long bytesPerSecondMax, Clock clock) {
@@ -85,6 +87,16 @@ public final class TransferThrottle {
         while ((waitMs = tryAcquire(bytes)) > 0) {
             stop.sleep(Math.min(waitMs, NAP_MS_MAX));
         }
+    }
+
+    /** From now on what has passed is hashed, written and checked in these turns. */
+    public void setTurns(Turns turns) {
+        this.turns = turns;
+    }
+
+    /** Waits until this thread may do so. */
+    public Turns.Turn takeTurn(StopSignal stop) throws StoppedException {
+        return turns.take(stop);
     }
 
     private void refill() {

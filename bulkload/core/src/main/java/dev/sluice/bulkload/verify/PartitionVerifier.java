@@ -6,6 +6,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,9 +22,16 @@ import java.util.zip.CRC32C;
  */
 public final class PartitionVerifier {
     private final FileSystem files;
+    private final Turns turns;
 
     public PartitionVerifier(FileSystem files) {
+        this(files, Turns.ANY_TIME);
+    }
+
+    /** @param turns of which it takes one for each file */
+    public PartitionVerifier(FileSystem files, Turns turns) {
         this.files = files;
+        this.turns = turns;
     }
 
     /**
@@ -46,7 +54,7 @@ public final class PartitionVerifier {
                 long bytesSoFar = bytesDone;
                 long rowsSoFar = rowsDone;
                 SstInspector.Result result;
-                try {
+                try (Turns.Turn ignored = turns.take(stop)) {
                     result = SstInspector.inspect(
                             file,
                             path,
