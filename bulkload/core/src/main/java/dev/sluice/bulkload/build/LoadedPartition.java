@@ -34,6 +34,9 @@ final class LoadedPartition {
     /** One lies on the server's disk while it is read. */
     private static final long FILE_BYTES_MAX = 1L << 30;
 
+    /** With the facts of many more, a manifest could be too large to be read. */
+    private static final int FILES_MAX = 2_000;
+
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final PartitionUpload.Parent loaded;
@@ -101,6 +104,9 @@ final class LoadedPartition {
                 : manifest.files().subList(0, manifest.layers().get(0).files());
         if (files.isEmpty()) {
             throw new UnfitParentException("it has no rows of this partition");
+        }
+        if (files.size() > FILES_MAX) {
+            throw new UnfitParentException("it has " + files.size() + " files, expected at most " + FILES_MAX);
         }
         for (SstFile file : files) {
             if (!file.hasMd5()) {

@@ -30,6 +30,9 @@ public final class SstWriter implements AutoCloseable {
 
     private static final int BLOCK_BYTES_MIN = 4 * 1024;
 
+    /** A file ends early if its index and filter take so much of the heap: long keys that begin alike could take all of it. */
+    private static final long HELD_BYTES_MAX = 16 * 1024 * 1024;
+
     private final IntFunction<Path> paths;
     private final long targetBytes;
     private final Codec codec;
@@ -74,7 +77,7 @@ public final class SstWriter implements AutoCloseable {
         rows++;
         lastKey = storedKey;
         noteExpiry(storedValue);
-        if (file.table.bytes() >= targetBytes) {
+        if (file.table.bytes() >= targetBytes || file.table.heldBytes() >= HELD_BYTES_MAX) {
             end(file);
         }
     }

@@ -11,6 +11,10 @@ final class PlainBlock {
         bytes.put(key, 0, key.length).put(value, 0, value.length);
     }
 
+    int length() {
+        return bytes.length() + restarts.length();
+    }
+
     ByteSink finish() {
         return bytes.put(restarts.array(), 0, restarts.length())
                 .putFixed(restarts.length() / Integer.BYTES, Integer.BYTES);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import net.jpountz.lz4.LZ4Exception;
+import org.rocksdb.TableProperties;
 
 /**
  * Walks the rows of a file that {@link TableWriter} made, block by block, without a copy of their values. It believes no length in the file,
@@ -44,9 +45,14 @@ public final class TableRows {
         index.begin(new ByteSource(kept.array(), 0, kept.length()));
     }
 
-    /** True if a file with these properties says that it is one of ours. */
-    public static boolean canRead(Map<String, String> properties) {
-        return TableFormat.LAYOUT.equals(properties.get(TableFormat.LAYOUT_PROPERTY));
+    /** True if a file says that it is one of ours, and RocksDB takes its index for what this does: else they could find other rows. */
+    public static boolean canRead(TableProperties properties) {
+        Map<String, String> texts = properties.getUserCollectedProperties();
+        // A number, of which RocksDB hands over the bytes before the first zero.
+        String indexType = texts.get("rocksdb.block.based.table.index.type");
+        return TableFormat.LAYOUT.equals(texts.get(TableFormat.LAYOUT_PROPERTY))
+                && (indexType == null || indexType.isEmpty())
+                && properties.getIndexValueIsDeltaEncoded() == 0;
     }
 
     /** Moves to before the first row of the next block. False behind the last. */

@@ -57,6 +57,11 @@ public final class TableWriter {
         return out.position();
     }
 
+    /** What it keeps for index and filter until the end. */
+    public long heldBytes() {
+        return index.length() + rows * Integer.BYTES;
+    }
+
     /** Writes the rest. There must be a row. */
     public void finish() throws IOException {
         if (rows == 0) {

@@ -61,7 +61,7 @@ final class SstInspector {
                     SstFileReaderIterator rows = reader.newIterator(readOptions)) {
                 long count = 0;
                 if (request.mode() == VerifyMode.FULL) {
-                    OptionalLong own = TableRows.canRead(properties.getUserCollectedProperties())
+                    OptionalLong own = TableRows.canRead(properties)
                             ? checkOwnRows(path, new RowChecker(name, request), stop, onRows)
                             : OptionalLong.empty();
                     count = own.isPresent()

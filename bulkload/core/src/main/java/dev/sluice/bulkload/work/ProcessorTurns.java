@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * is woken on a busy processor waits for milliseconds. Safe for use by any thread.
  */
 public final class ProcessorTurns implements Turns {
-    /** Turns that all last longer are not waited for: their disk may hang, which must not stop loads on other disks. */
+    /** Nobody waits longer, nor at all for turns that have lasted so long: their disk may hang, which must not stop loads on other disks. */
     static final long PATIENCE_MS = 1_000;
 
     private static final long NAP_MS = 50;
@@ -26,10 +26,11 @@ public final class ProcessorTurns implements Turns {
 
     @Override
     public Turn take(StopSignal stop) throws StoppedException {
+        long askedAtMs = clock.nowMs();
         try {
             for (long waitMs = 0; !free.tryAcquire(waitMs, TimeUnit.MILLISECONDS); waitMs = NAP_MS) {
                 stop.throwIfStopped();
-                if (clock.nowMs() - takenAtMs >= PATIENCE_MS) {
+                if (clock.nowMs() - Math.min(askedAtMs, takenAtMs) >= PATIENCE_MS) {
                     return ANY_TIME.take(stop);
                 }
             }

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.DeletionMark;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.sst.SstOptions;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -230,6 +232,11 @@ final class LoadedPartitionTest {
         SstFile all = file("all", rows);
 
         assertUnfit(load(List.of()), "has no rows");
+        assertUnfit(
+                load(IntStream.rangeClosed(0, 2_000)
+                        .mapToObj(i -> new SstFile(new SstFileName(i + ".sst"), 1, all.md5()))
+                        .toList()),
+                "2001 files");
         assertUnfit(load(List.of(new SstFile(all.name(), all.size(), ""))), "has no md5");
         assertUnfit(load(List.of(new SstFile(all.name(), 1L << 40, all.md5()))), "expected at most");
         assertUnfit(load(List.of(all, file("again", rows.tailMap(ROWS - 1)))), "expected keys behind");

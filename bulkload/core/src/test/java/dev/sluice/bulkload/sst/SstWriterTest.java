@@ -27,6 +27,16 @@ class SstWriterTest {
     }
 
     @Test
+    void aFileEndsBeforeItsIndexTakesMuchMemory() throws Exception {
+        try (SstWriter writer = new SstWriter(this::path, SstOptions.DEFAULTS)) {
+            for (int i = 0; i < 400; i++) {
+                writer.add(("x".repeat(60_000) + (1000 + i)).getBytes(UTF_8), new byte[1]);
+            }
+            assertThat(writer.finish()).hasSize(2);
+        }
+    }
+
+    @Test
     void withoutARowThereIsNoFile() throws Exception {
         try (SstWriter writer = new SstWriter(this::path, SstOptions.DEFAULTS)) {
             assertThat(writer.finish()).isEmpty();

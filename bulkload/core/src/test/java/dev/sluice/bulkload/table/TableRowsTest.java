@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.rocksdb.Options;
 import org.rocksdb.SstFileReader;
+import org.rocksdb.TableProperties;
 
 class TableRowsTest {
     @TempDir
@@ -46,8 +47,10 @@ class TableRowsTest {
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(write(zeros(1, 1), Codec.NONE, BLOCK_BYTES).toString());
 
-            assertThat(TableRows.canRead(reader.getTableProperties().getUserCollectedProperties()))
-                    .isTrue();
+            assertThat(TableRows.canRead(reader.getTableProperties())).isTrue();
+            TableProperties twoLevels = reader.getTableProperties();
+            twoLevels.getUserCollectedProperties().put("rocksdb.block.based.table.index.type", "\2");
+            assertThat(TableRows.canRead(twoLevels)).isFalse();
         }
     }
 
