@@ -60,7 +60,7 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <jqwik.version>1.10.1</jqwik.version>
+    <jqwik.version>1.9.3</jqwik.version>
     <kerby.version>2.1.2</kerby.version>
     <mockito.version>5.24.0</mockito.version>
     <junit.version>5.14.4</junit.version>
