@@ -45,17 +45,10 @@ final class MetaImagesTest {
             admin.dropApp("gone", 3_600);
 
             // Images begin once the cluster writes the format version that has them.
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() ->
-                            ask(admin, "meta.checkpoint").path("error").asText().equals("ok"));
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() -> ask(admin, "meta.checkpoint-status").has("image"));
-            for (int i = 1; i <= 3; i++) {
-                Path images = directory.resolve("cluster/meta-" + i + "/images");
-                await().atMost(PATIENCE).until(() -> holdsImage(images));
-            }
+            writeImage(admin, 1);
+            admin.createApp("later", 1, 1, Map.of(), false);
+            admin.awaitHealthy("later", (int) PATIENCE.toMillis());
+            writeImage(admin, 2);
             assertThat(admin.remoteCommand(leader(admin), "server-stat", List.of()))
                     .contains("meta_journal_bytes_since_image", "meta_image_age_seconds", "meta_restart_ms");
 
@@ -69,6 +62,24 @@ final class MetaImagesTest {
             Readiness.await(client, 1, (int) PATIENCE.toMillis());
             admin.awaitHealthy("orders", (int) PATIENCE.toMillis());
             assertThat(answers(admin)).isEqualTo(before);
+
+            // All three keep running: each of them fetches the next image.
+            admin.dropApp("later", 3_600);
+            writeImage(admin, 2);
+        }
+    }
+
+    /** Asks for an image, and waits until every member has a new one and keeps that many. */
+    private void writeImage(AdminClient admin, int kept) throws IOException {
+        List<String> before = imagesOf(1);
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() ->
+                        ask(admin, "meta.checkpoint").path("error").asText().equals("ok"));
+        for (int i = 1; i <= 3; i++) {
+            int member = i;
+            await().atMost(PATIENCE)
+                    .until(() -> imagesOf(member), now -> now.size() == kept && !before.containsAll(now));
         }
     }
 
@@ -82,9 +93,11 @@ final class MetaImagesTest {
                 admin.clusterInfo().getOrDefault("format", ""));
     }
 
-    private static boolean holdsImage(Path images) throws IOException {
-        try (var files = Files.list(images)) {
-            return files.anyMatch(file -> file.getFileName().toString().matches("image-[0-9]+"));
+    private List<String> imagesOf(int member) throws IOException {
+        try (var files = Files.list(directory.resolve("cluster/meta-" + member + "/images"))) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.matches("image-[0-9]+"))
+                    .toList();
         }
     }
 

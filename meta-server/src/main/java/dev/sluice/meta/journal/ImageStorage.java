@@ -4,6 +4,7 @@ import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,8 +37,8 @@ final class ImageStorage implements StateMachineStorage {
      * of the images aside, puts the new one in its place, and deletes the old one.
      */
     void clearUp() throws IOException {
-        Path directory = images.directory();
-        Path parent = directory.toAbsolutePath().getParent();
+        Path directory = getSnapshotDir().toPath();
+        Path parent = directory.getParent();
         if (parent == null || !Files.isDirectory(parent)) {
             return;
         }
@@ -68,7 +69,8 @@ final class ImageStorage implements StateMachineStorage {
     }
 
     private static SnapshotInfo snapshot(Image image) {
-        return new SingleFileSnapshotInfo(new FileInfo(image.path(), null), image.term(), image.index());
+        return new SingleFileSnapshotInfo(
+                new FileInfo(resolved(image.path()).toPath(), null), image.term(), image.index());
     }
 
     @Override
@@ -83,13 +85,20 @@ final class ImageStorage implements StateMachineStorage {
 
     @Override
     public File getSnapshotDir() {
-        return images.directory().toFile();
+        return resolved(images.directory());
     }
 
     @Override
     public File getTmpDir() {
-        return images.directory()
-                .resolveSibling(images.directory().getFileName() + ".incoming")
-                .toFile();
+        return new File(getSnapshotDir() + ".incoming");
+    }
+
+    /** The absolute path without links. Ratis sends a relative path of an image as it is, and the receiver refuses it. */
+    static File resolved(Path path) {
+        try {
+            return path.toFile().getCanonicalFile();
+        } catch (IOException e) {
+            throw new UncheckedIOException("the path " + path + " cannot be resolved", e);
+        }
     }
 }

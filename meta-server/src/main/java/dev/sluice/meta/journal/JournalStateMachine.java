@@ -18,7 +18,6 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -37,9 +36,6 @@ final class JournalStateMachine extends BaseStateMachine {
 
     private volatile boolean leading;
     private volatile @Nullable String leaderId;
-
-    /** Up to here the log may be forgotten. */
-    private volatile long released = RaftLog.INVALID_LOG_INDEX;
 
     /** @param images that are open */
     JournalStateMachine(JournalListener listener, ImageStore images) {
@@ -99,16 +95,6 @@ final class JournalStateMachine extends BaseStateMachine {
         images.open();
         images.sync();
         getLifeCycle().startAndTransition(this::startFromImage);
-    }
-
-    void release(long index) {
-        released = index;
-    }
-
-    /** Ratis asks for a snapshot, and forgets the log up to the index that it is told: images are made elsewhere. */
-    @Override
-    public long takeSnapshot() {
-        return released;
     }
 
     @Override

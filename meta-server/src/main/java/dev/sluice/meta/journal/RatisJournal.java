@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +25,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -44,8 +44,8 @@ public final class RatisJournal implements Journal {
     /** A process that was stopped goes on, however long that was: it is as if it had been cut off. */
     private static final TimeDuration PAUSE_MAX = TimeDuration.valueOf(Integer.MAX_VALUE, TimeUnit.SECONDS);
 
-    /** Releases of the log come one by one; a lost one is made up for by the next. */
-    private static final long RELEASE_MS = 60_000;
+    /** The largest piece of an image that the leader sends in one request, which has 3 s to be answered. */
+    private static final SizeInBytes IMAGE_CHUNK_MAX = SizeInBytes.valueOf("1MB");
 
     private final RatisOptions options;
     private final ImageStore images;
@@ -150,25 +150,39 @@ public final class RatisJournal implements Journal {
         return members;
     }
 
+    /**
+     * Purges the log directly. A snapshot request would purge as well, but Ratis requires snapshot indexes to increase, and it
+     * starts at the newest image while the log is kept from the older one.
+     */
     @Override
     public void release(long index) {
         RaftServer running = server;
-        JournalStateMachine machine = stateMachine;
-        if (running == null || machine == null || closed) {
+        if (running == null || closed) {
             return;
         }
-        machine.release(index);
-        var unused = running.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
-                        clientId, RaftPeerId.valueOf(self), members.group(), nextCallId.getAndIncrement(), RELEASE_MS))
-                .whenComplete((reply, failure) -> {
-                    if (failure != null || !reply.isSuccess()) {
-                        LOG.warn(
-                                "The journal in {} keeps what it could forget up to index {}; it is told again with the next image",
-                                options.directory(),
-                                index,
-                                failure != null ? failure : reply.getException());
-                    }
-                });
+        try {
+            RaftLog log = running.getDivision(members.group()).getRaftLog();
+            // Not on the caller's event loop: the log's lock may be held by a thread that waits for the disk.
+            var unused = CompletableFuture.completedFuture(index)
+                    .thenComposeAsync(log::purge, watch)
+                    .whenComplete((purged, failure) -> {
+                        if (failure != null) {
+                            warnNotPurged(index, failure);
+                        }
+                    });
+        } catch (IOException | RejectedExecutionException e) {
+            warnNotPurged(index, e);
+        }
+    }
+
+    private void warnNotPurged(long index, Throwable cause) {
+        if (!closed) {
+            LOG.warn(
+                    "The journal in {} could not be purged up to index {}; the next image tries again",
+                    options.directory(),
+                    index,
+                    cause);
+        }
     }
 
     @Override
@@ -254,8 +268,8 @@ public final class RatisJournal implements Journal {
         RatisOptions.Member self = options.members().get(options.self());
         NettyConfigKeys.Server.setHost(properties, options.bindHost());
         NettyConfigKeys.Server.setPort(properties, self.raftPort());
-        RaftServerConfigKeys.setStorageDir(
-                properties, List.of(options.directory().toFile()));
+        // Ratis compares this path with the resolved paths of the images that it receives.
+        RaftServerConfigKeys.setStorageDir(properties, List.of(ImageStorage.resolved(options.directory())));
         RaftServerConfigKeys.setStorageFreeSpaceMin(properties, SizeInBytes.valueOf(0));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, millis(options.firstElectionTimeoutMs()));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, millis(2 * options.firstElectionTimeoutMs()));
@@ -273,10 +287,19 @@ public final class RatisJournal implements Journal {
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
-        RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
-        // A member that is away does not hold the log back: it gets an image when it is there again.
-        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
+        RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
+        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties, IMAGE_CHUNK_MAX);
+        // Every release purges, however few entries it covers. A member that is away gets an image when it returns.
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);
+        // What Ratis holds on the heap: cached segments, entries that wait for the disk or a majority, and replies.
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 6);
+        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("32MB"));
+        RaftServerConfigKeys.Log.setQueueElementLimit(properties, 4096);
+        RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf("64MB"));
+        RaftServerConfigKeys.Write.setElementLimit(properties, 4096);
+        RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("64MB"));
+        RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ONE_MINUTE);
         return properties;
     }
 

@@ -55,9 +55,22 @@ class RatisJournalGroupTest extends JournalGroupContract {
             members.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), freePort()));
         }
         for (int i = 0; i < 3; i++) {
-            start(directory.resolve("m" + i), i);
+            start(relativeDirectory().resolve("m" + i), i);
         }
         return RatisOptions.leaseMs(ELECTION_MS);
+    }
+
+    /** The test's directory as an operator may name it: relative, like the default, and through a symbolic link. */
+    private Path relativeDirectory() {
+        try {
+            Path link = directory.resolve("link");
+            if (!Files.exists(link)) {
+                Files.createSymbolicLink(link, directory);
+            }
+            return Path.of("").toAbsolutePath().relativize(link);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private void start(Path journal, int position) {

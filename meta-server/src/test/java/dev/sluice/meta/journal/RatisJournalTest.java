@@ -94,6 +94,33 @@ class RatisJournalTest extends JournalContract {
         }
     }
 
+    /** Ratis starts at the newest image, while the journal is released up to the older one. */
+    @Test
+    void aMemberWithTwoImagesKeepsRunningAndPurgingAfterEachRestart() throws IOException {
+        long olderImage = -1;
+        for (int run = 0; run < 4; run++) {
+            try (RatisJournal journal = open()) {
+                Heard heard = startLeading(journal);
+                ImageStore images = images("m0");
+                images.open();
+                if (images.images().size() == 2) {
+                    long released = images.images().get(1).index();
+                    assertThat(released).isGreaterThan(olderImage);
+                    olderImage = released;
+                    long before = logBytes();
+                    journal.release(released);
+                    await().atMost(20, SECONDS).until(() -> logBytes() < before);
+                }
+                for (int i = 0; i < 3; i++) {
+                    assertThat(settle(journal.propose(new byte[2 << 20]))).isInstanceOf(ProposeOutcome.Committed.class);
+                }
+                images.write(heard.terms.get(0), heard.indexes.get(heard.indexes.size() - 1), MetaState.EMPTY);
+                assertThat(heard.log).noneMatch(line -> line.startsWith("failed"));
+            }
+        }
+        assertThat(olderImage).isPositive();
+    }
+
     @Test
     void aGroupDoesNotBeginWithTheImagesOfAnother() throws IOException {
         images("m0").open();
