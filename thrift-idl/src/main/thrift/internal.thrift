@@ -91,6 +91,7 @@ struct NodeHello {
 
 struct Beat {
     1: i64 sequence;                 // only grows within one stream
+    2: optional i64 wallMs;          // the node's wall clock; absent from older releases
 }
 
 // What one member of a partition says of a load. Whole state, not a change.
@@ -246,6 +247,9 @@ struct BeatReply {
     2: i64 term;
     3: optional i32 format;          // that the cluster writes; absent: the first
     4: optional i32 reportPause;     // between reports of all replicas, in times of what the node is set to; absent: 1
+    5: optional i64 wallMs;          // the leader's wall clock; absent from older releases
+    6: optional bool leaderClockConfirmed;  // at least half of the replica servers agree with the leader's clock
+    7: optional bool nodeClockConfirmed;    // a majority of the replica servers, at least two, agree with the receiver's clock
 }
 
 // What the leader wants of a partition's members in a load; goes to the primary, which hands it to its group.

@@ -26,6 +26,7 @@ import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.node.Lease;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
@@ -49,10 +50,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param replicas of the node; opened by the caller
  * @param lease until when they may serve
+ * @param agreedClock the wall clock checked against the meta leader's
  * @param stream to the meta leader; started by the caller once the replicas are open and the handlers can be reached
  * @param closeBehind ends what is not the stream
  */
-public record ReplicaWiring(Replicas replicas, Lease lease, NodeStream stream, Runnable closeBehind)
+public record ReplicaWiring(
+        Replicas replicas, Lease lease, AgreedClock agreedClock, NodeStream stream, Runnable closeBehind)
         implements AutoCloseable {
     private static final long HOUSEKEEPING_MS = 5_000;
     private static final long DISKS_MS = 1_000;
@@ -106,9 +109,11 @@ public record ReplicaWiring(Replicas replicas, Lease lease, NodeStream stream, R
             }
         };
         AtomicReference<ClientHandlers> readers = new AtomicReference<>();
+        AgreedClock agreedClock = new AgreedClock(world.clock());
         ReplicaServices services = new ReplicaServices(
                 world.self(),
                 world.identity().incarnation(),
+                agreedClock,
                 world.files(),
                 world.disks(),
                 world.engines(),
@@ -152,6 +157,7 @@ public record ReplicaWiring(Replicas replicas, Lease lease, NodeStream stream, R
                 world.self(),
                 world.identity(),
                 lease,
+                agreedClock,
                 node,
                 config.get(ReplicaOptions.REPORT_ALL_MS));
         node.connect(replicas, stream);
@@ -190,7 +196,7 @@ public record ReplicaWiring(Replicas replicas, Lease lease, NodeStream stream, R
             });
         }
         every(HOUSEKEEPING_MS, world.control(), Runnable::run, replicas::mend);
-        return new ReplicaWiring(replicas, lease, stream, () -> {
+        return new ReplicaWiring(replicas, lease, agreedClock, stream, () -> {
             clients.close();
             replicas.close();
             closing.stop();

@@ -147,7 +147,9 @@ final class FakeMeta implements AutoCloseable {
                 stream.send(new NodeStreamDown().setDirectives(new Directives(1, List.copyOf(wanted.values()), true)));
             } else if (frame.isSetBeat() && answersBeats) {
                 stream.send(new NodeStreamDown()
-                        .setBeat(new BeatReply(frame.getBeat().getSequence(), 1)));
+                        .setBeat(new BeatReply(frame.getBeat().getSequence(), 1)
+                                .setWallMs(System.currentTimeMillis())
+                                .setLeaderClockConfirmed(true)));
             } else if (frame.isSetReport() && node != null) {
                 disks.put(node, frame.getReport().getDisks());
                 Map<Gpid, ReplicaReport> known = reports.computeIfAbsent(node, any -> new ConcurrentHashMap<>());

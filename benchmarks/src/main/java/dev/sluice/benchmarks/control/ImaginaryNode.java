@@ -6,6 +6,7 @@ import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.ReplicaOptions;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.node.Lease;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
@@ -53,6 +54,7 @@ final class ImaginaryNode implements NodeStream.Node {
                 self,
                 identity,
                 new Lease(cluster.time()),
+                new AgreedClock(cluster.time()),
                 this,
                 ReplicaOptions.REPORT_ALL_MS.defaultValue());
     }

@@ -47,6 +47,7 @@ public final class MetaLeader {
 
     private final EventLoop loop;
     private final Journal journal;
+    private final ClusterClock clock;
     private final Consumer<Throwable> onFatal;
     private final List<StateListener> listeners = new ArrayList<>();
     private final Deque<Waiting<?>> queue = new ArrayDeque<>();
@@ -70,6 +71,7 @@ public final class MetaLeader {
     public MetaLeader(EventLoop loop, Journal journal, Consumer<Throwable> onFatal) {
         this.loop = loop;
         this.journal = journal;
+        this.clock = new ClusterClock(loop);
         this.onFatal = onFatal;
     }
 
@@ -101,6 +103,11 @@ public final class MetaLeader {
     /** Answers from the committed state, on the event loop; waits for nothing that is on its way. From any thread. */
     <R> CompletableFuture<R> ask(Function<MetaState, R> question) {
         return CompletableFuture.supplyAsync(() -> question.apply(state), loop::execute);
+    }
+
+    /** The leader's wall clock, checked against those of the replica servers; from any thread. */
+    public ClusterClock clock() {
+        return clock;
     }
 
     /** The committed state; from any thread. */

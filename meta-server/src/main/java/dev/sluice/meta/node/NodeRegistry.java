@@ -12,6 +12,7 @@ import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.Pace;
@@ -35,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,14 +76,22 @@ public final class NodeRegistry implements StateListener {
         this.loop = loop;
         this.leader = leader;
         this.options = options;
-        this.standings = new Standings(
-                loop, options.graceMs(), node -> listeners.forEach(listener -> listener.onStandingChanged(node)));
+        this.standings = new Standings(loop, options.graceMs(), this::onStandingChanged);
         this.directives = new NodeDirectives(
                 loop,
                 leader,
                 new DirectiveFactory(options.minReplicaCount(), loads, saves),
                 sessions,
                 (session, state) -> standings.of(session, state) == Standing.LIVE);
+    }
+
+    private void onStandingChanged(HostPort node) {
+        if (standings.seen().get(node) == Standing.DEAD) {
+            leader.clock().remove(node);
+        } else {
+            leader.clock().expect(node);
+        }
+        listeners.forEach(listener -> listener.onStandingChanged(node));
     }
 
     /** Adds a listener; before the server leads. */
@@ -172,6 +182,7 @@ public final class NodeRegistry implements StateListener {
         for (Node node : state.nodes()) {
             if (!node.isForgotten()) {
                 sessions.put(node.address(), new NodeSession(node.address(), heardMs));
+                leader.clock().expect(node.address());
             }
         }
         standings.begin(sessions.keySet());
@@ -187,6 +198,7 @@ public final class NodeRegistry implements StateListener {
         sessions.values().forEach(NodeSession::disconnect);
         sessions.clear();
         standings.clear();
+        leader.clock().clear();
         directives.onLeadershipLost();
     }
 
@@ -215,6 +227,7 @@ public final class NodeRegistry implements StateListener {
             session.disconnect();
         }
         standings.forget(node);
+        leader.clock().remove(node);
     }
 
     private void onRegistered(NodeRegistered registered) {
@@ -330,10 +343,16 @@ public final class NodeRegistry implements StateListener {
             return;
         }
         session.lastHeardMs = loop.nowMs();
+        ClusterClock clock = leader.clock();
+        clock.onHeartbeat(
+                session.address, beat.isSetWallMs() ? OptionalLong.of(beat.getWallMs()) : OptionalLong.empty());
         if (leader.holdsLease()) {
             NodeStreamDown frame = new NodeStreamDown();
             frame.setBeat(new BeatReply(beat.getSequence(), term)
                     .setFormat(leader.state().format())
+                    .setWallMs(loop.wallMs())
+                    .setLeaderClockConfirmed(clock.agreedMs().isPresent())
+                    .setNodeClockConfirmed(clock.isConfirmed(session.address))
                     .setReportPause(Pace.times(leader.state().partitions().size())));
             session.send(frame);
         }

@@ -11,6 +11,7 @@ import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.learn.CheckpointFetch;
 import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.save.NodeSaves;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -22,6 +23,7 @@ import java.util.function.Function;
  *
  * @param self this server, as configurations name it
  * @param incarnation of this process
+ * @param agreedClock the wall clock checked against the meta leader's, for whatever deletes or overwrites by age
  * @param disks where replicas lie
  * @param logs opens the log in a directory
  * @param maintenance gives who runs what waits for the disk of a path: opening, flushing, publishing, checkpoints
@@ -32,6 +34,7 @@ import java.util.function.Function;
 public record ReplicaServices(
         HostPort self,
         long incarnation,
+        AgreedClock agreedClock,
         FileSystem files,
         DataDirectories disks,
         EngineFactory engines,

@@ -79,6 +79,7 @@ public final class NodeStream implements AutoCloseable {
     private final HostPort self;
     private final NodeIdentity identity;
     private final Lease lease;
+    private final AgreedClock agreedClock;
     private final Node node;
     private final long reportAllMs;
     /** Between two reports of everything, in times of that. */
@@ -152,6 +153,7 @@ public final class NodeStream implements AutoCloseable {
             HostPort self,
             NodeIdentity identity,
             Lease lease,
+            AgreedClock agreedClock,
             Node node,
             long reportAllMs) {
         this.loop = loop;
@@ -160,6 +162,7 @@ public final class NodeStream implements AutoCloseable {
         this.self = self;
         this.identity = identity;
         this.lease = lease;
+        this.agreedClock = agreedClock;
         this.node = node;
         this.reportAllMs = reportAllMs;
     }
@@ -361,7 +364,7 @@ public final class NodeStream implements AutoCloseable {
             return;
         }
         beatsSentAtMs.put(++beatSequence, nowMs);
-        open.send(new NodeStreamUp().setBeat(new Beat(beatSequence)));
+        open.send(new NodeStreamUp().setBeat(new Beat(beatSequence).setWallMs(loop.wallMs())));
         loop.schedule(beatIntervalMs, () -> beat(mine));
     }
 
@@ -380,6 +383,7 @@ public final class NodeStream implements AutoCloseable {
             return;
         }
         beatsSentAtMs.keySet().removeIf(sequence -> sequence <= reply.getSequence());
+        agreedClock.onBeatReply(reply, leaseMs);
         raiseFormat(reply.getFormat());
         reportPause = Math.max(1, Math.min(reply.getReportPause(), REPORT_PAUSE_MAX));
         if (leased && !lease.isValid()) {

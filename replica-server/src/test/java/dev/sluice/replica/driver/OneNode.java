@@ -24,7 +24,9 @@ import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.AppDescription;
+import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -55,6 +57,10 @@ final class OneNode implements Replicas.Listener {
 
     final VirtualTime time = new VirtualTime();
     final CrashableFileSystem files = new CrashableFileSystem();
+    final AgreedClock agreedClock = new AgreedClock(time);
+    /** How far the meta leader's wall clock is ahead of this node's. */
+    long leaderAheadMs;
+
     final DiskFaults faults = new DiskFaults();
     final Map<Gpid, ReplicaReport> reports = new TreeMap<>();
     final List<Gpid> removed = new ArrayList<>();
@@ -98,7 +104,21 @@ final class OneNode implements Replicas.Listener {
             files.setCapacityBytes(each.path(), 10_000_000);
         }
         disks = DataDirectories.open(files, List.of(directories), 10);
+        hearLeader();
         replicas = start(false);
+    }
+
+    private void hearLeader() {
+        BeatReply reply =
+                new BeatReply().setWallMs(time.wallMs() + leaderAheadMs).setLeaderClockConfirmed(true);
+        agreedClock.onBeatReply(reply, 4_000);
+        time.schedule(1_000, this::hearLeader);
+    }
+
+    /** Steps this node's wall clock, but not the leader's. */
+    void stepOwnClock(long byMs) {
+        time.stepWallClock(byMs);
+        leaderAheadMs -= byMs;
     }
 
     /** Begins anew, as after a crash of the process or of the machine. */
@@ -120,6 +140,7 @@ final class OneNode implements Replicas.Listener {
         ReplicaServices services = new ReplicaServices(
                 SELF,
                 time.wallMs(),
+                agreedClock,
                 files,
                 disks,
                 new DamagedReads(engines),

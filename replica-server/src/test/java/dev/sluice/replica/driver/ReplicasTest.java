@@ -25,6 +25,7 @@ import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -224,6 +225,7 @@ final class ReplicasTest {
         return new ReplicaServices(
                 SELF,
                 1,
+                new AgreedClock(clock),
                 files,
                 disks(files),
                 engines,

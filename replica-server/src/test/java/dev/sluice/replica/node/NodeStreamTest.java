@@ -203,6 +203,7 @@ class NodeStreamTest {
                 SELF,
                 identity,
                 lease,
+                new AgreedClock(time),
                 new EmptyNode(),
                 10_000);
         stream.start();

@@ -20,6 +20,7 @@ public final class VirtualTime implements EventLoop {
     private final ArrayDeque<Entry> dueAtOnce = new ArrayDeque<>();
 
     private long nowMs;
+    private long wallStepMs;
     private long order;
     private boolean running;
 
@@ -51,7 +52,12 @@ public final class VirtualTime implements EventLoop {
 
     @Override
     public long wallMs() {
-        return WALL_ORIGIN_MS + nowMs;
+        return WALL_ORIGIN_MS + nowMs + wallStepMs;
+    }
+
+    /** Steps the wall clock, forward or back, and leaves the monotonic clock alone. */
+    public void stepWallClock(long byMs) {
+        wallStepMs += byMs;
     }
 
     /** Runs what is due now, and what that makes due now. */

@@ -1,0 +1,111 @@
+package dev.sluice.meta.leader;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.ClockTolerance;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * Compares the leader's wall clock with those of the replica servers, so that one wrong clock destroys nothing. Their times arrive with
+ * heartbeats and advance with the monotonic clock in between, so a step of the leader's wall clock is noticed at once. Thread-safe.
+ */
+public final class ClusterClock {
+    private final Clock clock;
+    /** The replica servers that may be running. */
+    private final Set<HostPort> voters = new HashSet<>();
+    /** Voters that have not sent this leader a heartbeat yet. */
+    private final Set<HostPort> awaited = new HashSet<>();
+    /** Each voter's wall clock minus the leader's monotonic clock. Older releases send no time and have no entry. */
+    private final Map<HostPort, Long> origins = new HashMap<>();
+
+    private boolean hasServers;
+
+    /** Starts without replica servers. */
+    public ClusterClock(Clock clock) {
+        this.clock = clock;
+    }
+
+    /** Counts a replica server whose first heartbeat is still to come. */
+    public synchronized void expect(HostPort node) {
+        hasServers = true;
+        if (voters.add(node)) {
+            awaited.add(node);
+        }
+    }
+
+    /** Takes a replica server's time from its heartbeat. */
+    public synchronized void onHeartbeat(HostPort node, OptionalLong wallMs) {
+        expect(node);
+        awaited.remove(node);
+        origins.remove(node);
+        wallMs.ifPresent(ms -> origins.put(node, ms - clock.nowMs()));
+    }
+
+    /** Stops counting a replica server that is dead or forgotten. */
+    public synchronized void remove(HostPort node) {
+        voters.remove(node);
+        awaited.remove(node);
+        origins.remove(node);
+    }
+
+    /** Forgets all replica servers, when this server stops leading. */
+    public synchronized void clear() {
+        voters.clear();
+        awaited.clear();
+        origins.clear();
+        hasServers = false;
+    }
+
+    /**
+     * The time for deleting by age: the earliest of the leader's clock and those that agree with it. Empty, so that deletion pauses,
+     * unless at least half of the running replica servers agree. A cluster without replica servers has only the leader's clock.
+     */
+    public synchronized OptionalLong agreedMs() {
+        long ownMs = clock.wallMs();
+        if (!hasServers) {
+            return OptionalLong.of(ownMs);
+        }
+        long[] agreeing = agreeingWith(ownMs).sorted().toArray();
+        return agreeing.length > 0 && 2 * agreeing.length >= voters.size()
+                ? OptionalLong.of(Math.min(ownMs, agreeing[0]))
+                : OptionalLong.empty();
+    }
+
+    /**
+     * The time to record as the start of a retention period. It is the leader's clock, unless that is behind the median of all clocks:
+     * a timestamp from a slow clock would make data look old once the clock is corrected.
+     */
+    public synchronized long laterMs() {
+        long ownMs = clock.wallMs();
+        long[] all = LongStream.concat(times(), LongStream.of(ownMs)).sorted().toArray();
+        long medianMs = all[all.length / 2];
+        return ClockTolerance.agree(ownMs, medianMs) ? ownMs : Math.max(ownMs, medianMs);
+    }
+
+    /** True while a new leader has no second clock to check {@link #laterMs} against, but may soon have one. */
+    public synchronized boolean awaitsHeartbeat() {
+        return origins.isEmpty() && !awaited.isEmpty();
+    }
+
+    /** True if a majority of the running replica servers, and at least one other, agree with this replica server's clock. */
+    public synchronized boolean isConfirmed(HostPort node) {
+        Long origin = origins.get(node);
+        long agreeing =
+                origin == null ? 0 : agreeingWith(origin + clock.nowMs()).count();
+        return agreeing >= 2 && 2 * agreeing > voters.size();
+    }
+
+    private LongStream agreeingWith(long wallMs) {
+        return times().filter(ms -> ClockTolerance.agree(ms, wallMs));
+    }
+
+    private LongStream times() {
+        long nowMs = clock.nowMs();
+        return origins.values().stream().mapToLong(origin -> origin + nowMs);
+    }
+}

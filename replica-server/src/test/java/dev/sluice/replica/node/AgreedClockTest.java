@@ -1,0 +1,85 @@
+package dev.sluice.replica.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.wire.internal.BeatReply;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AgreedClockTest {
+    private static final long DAY_MS = 86_400_000;
+    private static final long VALID_MS = 4_000;
+
+    private final VirtualTime time = new VirtualTime();
+    private final AgreedClock clock = new AgreedClock(time);
+
+    @ParameterizedTest
+    @ValueSource(longs = {-5_000, 5_000})
+    void clocksThatAgreeGiveTheEarlierTime(long leaderAheadMs) {
+        hear(leaderAheadMs, true, true);
+        time.advance(1_000);
+
+        assertThat(clock.agreedMs()).hasValue(time.wallMs() + Math.min(0, leaderAheadMs));
+        assertThat(clock.earlierMs()).isEqualTo(time.wallMs() + Math.min(0, leaderAheadMs));
+        assertThat(clock.offsetMs()).hasValue(-leaderAheadMs);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-DAY_MS, DAY_MS})
+    void aStepOfTheLocalClockIsNoticedBeforeTheNextHeartbeat(long stepMs) {
+        hear(0, true, true);
+        long trueMs = time.wallMs();
+
+        time.stepWallClock(stepMs);
+
+        assertThat(clock.agreedMs()).isEmpty();
+        assertThat(clock.earlierMs()).isEqualTo(trueMs);
+    }
+
+    @Test
+    void aLeaderThatOtherServersContradictIsIgnored() {
+        hear(-DAY_MS, false, true);
+
+        assertThat(clock.agreedMs()).isEmpty();
+        assertThat(clock.earlierMs()).isEqualTo(time.wallMs());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-DAY_MS, DAY_MS})
+    void withoutAThirdClockTheEarlierCounts(long leaderAheadMs) {
+        hear(leaderAheadMs, false, false);
+
+        assertThat(clock.earlierMs()).isEqualTo(time.wallMs() + Math.min(0, leaderAheadMs));
+    }
+
+    @Test
+    void aLeaderOnTheSameMachineDoesNotConfirmAWrongClock() {
+        hear(0, false, false);
+
+        assertThat(clock.agreedMs()).isEmpty();
+    }
+
+    @Test
+    void nothingIsAgreedWithALeaderThatIsSilentOrSendsNoTime() {
+        hear(0, true, true);
+        time.advance(VALID_MS + 1);
+        assertThat(clock.agreedMs()).isEmpty();
+
+        clock.onBeatReply(new BeatReply(1, 1), VALID_MS);
+
+        assertThat(clock.agreedMs()).isEmpty();
+        assertThat(clock.offsetMs()).isEmpty();
+        assertThat(clock.earlierMs()).isEqualTo(time.wallMs());
+    }
+
+    private void hear(long leaderAheadMs, boolean leaderConfirmed, boolean nodeConfirmed) {
+        clock.onBeatReply(
+                new BeatReply(1, 1)
+                        .setWallMs(time.wallMs() + leaderAheadMs)
+                        .setLeaderClockConfirmed(leaderConfirmed)
+                        .setNodeClockConfirmed(nodeConfirmed),
+                VALID_MS);
+    }
+}
