@@ -1,6 +1,7 @@
 package dev.sluice.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -19,6 +20,8 @@ import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.data.BatchGetRequest;
+import dev.sluice.wire.data.FullKey;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.IncrResponse;
 import dev.sluice.wire.data.KeyValue;
@@ -38,6 +41,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -118,6 +122,36 @@ class ReplicaServerTest {
                 new MultiRemoveRequest().setHashKey(blob("h")).setSortKeys(List.of(blob("a"), blob("zz")));
         assertThat(call(node(0), DataRpcs.MULTI_REMOVE, remove).getCount()).isEqualTo(2);
         assertThat(call(node(0), DataRpcs.MULTI_GET, all).getKvs()).hasSize(2);
+    }
+
+    @Test
+    void aBatchGetWhoseReplyWouldBeTooLargeFailsAndNamesTheLimit() {
+        KeyValue row = new KeyValue().setKey(blob("s")).setValue(Blob.of(new byte[1_000_000]));
+        call(
+                node(0),
+                DataRpcs.MULTI_PUT,
+                new MultiPutRequest().setHashKey(blob("h")).setKvs(List.of(row)));
+        FullKey key = new FullKey(blob("h"), blob("s"));
+
+        assertThatThrownBy(
+                        () -> call(node(0), DataRpcs.BATCH_GET, new BatchGetRequest(Collections.nCopies(100_000, key))))
+                .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 67108864 bytes (64 MiB) for one reply");
+        assertThat(call(node(0), DataRpcs.BATCH_GET, new BatchGetRequest(Collections.nCopies(10, key)))
+                        .getData())
+                .hasSize(10);
+    }
+
+    @Test
+    void aWriteThatIsTooLargeFailsAndNamesTheLimit() {
+        MultiRemoveRequest expanding = new MultiRemoveRequest()
+                .setHashKey(Blob.of(new byte[60_000]))
+                .setSortKeys(Collections.nCopies(200_000, new Blob()));
+
+        assertThatThrownBy(() -> call(node(0), DataRpcs.MULTI_REMOVE, expanding))
+                .hasMessageContainingAll("ERR_INVALID_DATA", "200000 rows", "limit of 50331648 bytes (48 MiB)");
+        assertThatThrownBy(() -> put("k", "v".repeat(2 << 20)))
+                .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 1048576 bytes", "max_allowed_write_size");
+        assertThat(put("k", "v").getError()).isZero();
     }
 
     @Test

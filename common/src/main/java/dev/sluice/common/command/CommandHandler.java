@@ -2,6 +2,7 @@ package dev.sluice.common.command;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.wire.WireString;
@@ -11,11 +12,19 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** Answers remote commands that come as {@code RPC_CLI_CLI_CALL}. */
 public final class CommandHandler {
+    /** Commands repeat their arguments in JSON answers and in the log. */
+    private static final int BYTES_MAX = 1 << 20;
+
     private CommandHandler() {}
 
     /** Adds the handler. Commands run on the executor, since some of them wait for a disk; one that has too much to do lets them fail as busy. */
     public static void register(RpcHandlers handlers, RemoteCommands commands, Executor executor) {
         handlers.on(AdminRpcs.REMOTE_COMMAND, Access.CLIENTS, (caller, header, request, responder) -> {
+            if (header.bodyBytes() > BYTES_MAX) {
+                responder.fail(LimitExceededException.permanent("the remote command has " + header.bodyBytes()
+                        + " bytes, above the limit of " + BYTES_MAX + " bytes"));
+                return;
+            }
             String name = request.getCmd();
             List<String> arguments = List.copyOf(request.getArguments());
             try {

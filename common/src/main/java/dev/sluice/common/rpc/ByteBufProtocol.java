@@ -32,6 +32,7 @@ final class ByteBufProtocol extends TBinaryProtocol {
 
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
     private int elements;
+    private int elementsMax = ELEMENTS_MAX;
 
     ByteBufProtocol() {
         super(new NoTransport());
@@ -41,7 +42,18 @@ final class ByteBufProtocol extends TBinaryProtocol {
     ByteBufProtocol over(ByteBuf newBuffer) {
         buffer = newBuffer;
         elements = 0;
+        elementsMax = ELEMENTS_MAX;
         return this;
+    }
+
+    /** Lowers the limit of elements for the current message. */
+    void limitElements(int max) {
+        elementsMax = max;
+    }
+
+    /** The elements of all containers of the current message so far. */
+    int elements() {
+        return elements;
     }
 
     @Override
@@ -217,12 +229,24 @@ final class ByteBufProtocol extends TBinaryProtocol {
         if (size < 0) {
             throw new TProtocolException(TProtocolException.NEGATIVE_SIZE, "size " + size + " is negative");
         }
-        if (size > ELEMENTS_MAX - elements || size * bytesEachMin > buffer.readableBytes()) {
+        if (size * bytesEachMin > buffer.readableBytes()) {
             throw new TProtocolException(
                     TProtocolException.SIZE_LIMIT,
                     size + " elements announced, " + buffer.readableBytes() + " bytes left in the frame");
         }
+        if (size > elementsMax - elements) {
+            throw new TooManyElementsException(elementsMax);
+        }
         elements += size;
+    }
+
+    /** A well-formed message that is too large to decode. */
+    static final class TooManyElementsException extends TProtocolException {
+        private static final long serialVersionUID = 1;
+
+        private TooManyElementsException(int max) {
+            super(SIZE_LIMIT, "the message has more than the limit of " + max + " list and map elements; split it");
+        }
     }
 
     private static TField[] usualFields() {

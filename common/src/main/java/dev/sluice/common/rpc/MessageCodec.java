@@ -37,6 +37,7 @@ final class MessageCodec {
 
     private static final int ARGUMENT_FIELD = 1;
     private static final int RESULT_FIELD = 0;
+    private static final int ERROR_MESSAGE_FIELD = 100;
     private static final FastThreadLocal<ByteBufProtocol> PROTOCOL = new FastThreadLocal<>() {
         @Override
         protected ByteBufProtocol initialValue() {
@@ -80,9 +81,32 @@ final class MessageCodec {
     }
 
     static void writeErrorReply(ByteBuf out, ErrorCode error, byte[] ackName, int sequenceId) {
+        writeErrorReply(out, error, ackName, sequenceId, "");
+    }
+
+    /** A message that is not empty follows as a struct with one string field. Pegasus clients ignore the body of an error. */
+    static void writeErrorReply(ByteBuf out, ErrorCode error, byte[] ackName, int sequenceId, String message) {
         int start = out.writerIndex();
         writeReplyHead(out, error, ackName, sequenceId);
+        if (!message.isEmpty()) {
+            byte[] text = message.getBytes(StandardCharsets.UTF_8);
+            out.writeByte(TType.STRING).writeShort(ERROR_MESSAGE_FIELD);
+            out.writeInt(text.length).writeBytes(text).writeByte(TType.STOP);
+        }
         out.setInt(start, out.writerIndex() - start);
+    }
+
+    /** The message in the body of an error reply; empty if the body has none. */
+    static String readErrorMessage(ByteBuf in) {
+        int at = in.readerIndex();
+        int textAt = at + 7;
+        if (in.writerIndex() < textAt || !isField(in, at, TType.STRING, ERROR_MESSAGE_FIELD)) {
+            return "";
+        }
+        int length = in.getInt(at + 3);
+        return length < 0 || length > in.writerIndex() - textAt
+                ? ""
+                : in.toString(textAt, length, StandardCharsets.UTF_8);
     }
 
     /** Name of the reply to a request of that name. */
@@ -95,12 +119,17 @@ final class MessageCodec {
 
     /** Reads the argument of a request into the object. The buffer ends with the frame. */
     static void readArgument(ByteBuf in, TBase<?, ?> request) throws TException {
-        readField(in, ARGUMENT_FIELD, request);
+        readArgument(in, request, ByteBufProtocol.ELEMENTS_MAX);
+    }
+
+    /** The same with a limit on the elements of its containers; returns their number. */
+    static int readArgument(ByteBuf in, TBase<?, ?> request, int elementsMax) throws TException {
+        return readField(in, ARGUMENT_FIELD, request, elementsMax);
     }
 
     /** Reads the result of a reply into the object. The buffer ends with the frame. */
     static void readResult(ByteBuf in, TBase<?, ?> result) throws TException {
-        readField(in, RESULT_FIELD, result);
+        readField(in, RESULT_FIELD, result, ByteBufProtocol.ELEMENTS_MAX);
     }
 
     /** Reads the meta struct behind a v1 header. */
@@ -157,8 +186,9 @@ final class MessageCodec {
         out.writeByte(TType.STOP);
     }
 
-    private static void readField(ByteBuf in, int fieldId, TBase<?, ?> value) throws TException {
-        withProtocol(in, protocol -> {
+    private static int readField(ByteBuf in, int fieldId, TBase<?, ?> value, int elementsMax) throws TException {
+        return withProtocol(in, protocol -> {
+            protocol.limitElements(elementsMax);
             byte type = protocol.readByte();
             if (type != typeOf(value)) {
                 throw new TException("field of type " + type + " where " + typeOf(value) + " was expected");
@@ -169,7 +199,7 @@ final class MessageCodec {
             }
             value.read(protocol);
             protocol.readByte();
-            return value;
+            return protocol.elements();
         });
     }
 

@@ -19,6 +19,8 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +47,9 @@ public final class NettyRpcServer implements AutoCloseable {
     private final TlsPort tlsPort;
     private final @Nullable Guard guard;
     private final @Nullable Strangers strangers;
+    private final RpcMemory memory;
     private final Channel listening;
+    private final Future<?> stallChecks;
 
     /**
      * Binds and starts to answer. A port of 0 takes a free one.
@@ -73,17 +77,19 @@ public final class NettyRpcServer implements AutoCloseable {
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
             Faces faces) {
-        return new NettyRpcServer(io, bindHost, port, handlers, identity, limits, faces);
+        return new NettyRpcServer(io, bindHost, port, handlers, identity, limits, faces, RpcMemory.ofHeap());
     }
 
-    private NettyRpcServer(
+    NettyRpcServer(
             RpcIo io,
             String bindHost,
             int port,
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
-            Faces faces) {
+            Faces faces,
+            RpcMemory memory) {
+        this.memory = memory;
         this.helloDesk = identity == null ? null : new HelloDesk(identity);
         this.handlers = new HandlerTable(withHello(handlers, helloDesk != null), faces.meters());
         this.http = faces.http();
@@ -112,6 +118,16 @@ public final class NettyRpcServer implements AutoCloseable {
                     bound.cause());
         }
         listening = bound.channel();
+        stallChecks = listening
+                .eventLoop()
+                .scheduleWithFixedDelay(
+                        this::checkForStalls, StallWatch.CHECK_MS, StallWatch.CHECK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void checkForStalls() {
+        if (memory.pollShortage()) {
+            connections.forEach(connection -> connection.pipeline().fireUserEventTriggered(StallWatch.CHECK));
+        }
     }
 
     /** The address that is listened on. */
@@ -124,6 +140,7 @@ public final class NettyRpcServer implements AutoCloseable {
     @Override
     public void close() {
         String address = String.valueOf(listening.localAddress());
+        stallChecks.cancel(false);
         listening.close().awaitUninterruptibly();
         connections.close();
         LOG.debug("{}: closed", address);
@@ -151,7 +168,8 @@ public final class NettyRpcServer implements AutoCloseable {
             }
             channel.pipeline()
                     .addLast(new FlushConsolidationHandler(FLUSH_AFTER_REPLIES, true))
-                    .addLast(new ProtocolSniffer(() -> new ServerConnection(handlers, helloDesk, guard, limits), http));
+                    .addLast(new ProtocolSniffer(
+                            () -> new ServerConnection(handlers, helloDesk, guard, limits, memory), http));
         }
     }
 }

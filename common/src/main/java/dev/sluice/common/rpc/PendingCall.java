@@ -102,7 +102,9 @@ final class PendingCall<R extends TBase<?, ?>> {
             String why = frameOfReply.error() == ErrorCode.ERR_ACL_DENY
                     ? " is denied to this client; the log of the server says as whom it came, and which right it lacks"
                     : " was answered with a header error";
-            future.completeExceptionally(new RpcException(frameOfReply.error(), rpc + why));
+            String message = MessageCodec.readErrorMessage(frameOfReply.result());
+            future.completeExceptionally(
+                    new RpcException(frameOfReply.error(), rpc + (message.isEmpty() ? why : ": " + message)));
             return;
         }
         try {

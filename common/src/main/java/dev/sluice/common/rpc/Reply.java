@@ -3,10 +3,12 @@ package dev.sluice.common.rpc;
 import dev.sluice.common.ErrorCode;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import java.lang.ref.Cleaner;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,51 +17,86 @@ import org.slf4j.LoggerFactory;
 final class Reply<R extends TBase<?, ?>> implements Responder<R> {
     private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
+    /** Releases the memory of requests that a handler neither answers nor drops. */
+    private static final Cleaner ABANDONED = Cleaner.create();
+
+    /** The envelope and the fixed fields of a reply. */
+    private static final int ENVELOPE_BYTES = 256;
+
+    /** Netty's objects for one queued buffer. */
+    private static final int QUEUE_ENTRY_BYTES = 256;
+
+    /** A reply up to this size is sent even without a reservation: it may report a completed change. */
+    private static final int UNRESERVED_BYTES = 4 << 10;
+
     private final Channel channel;
     private final byte[] ackName;
     private final int sequenceId;
-    private final RpcLimits limits;
+    private final CallMemory memory;
     private final AtomicBoolean answered = new AtomicBoolean();
 
     private final RpcMeter meter;
     private final long startedNanos = System.nanoTime();
 
-    Reply(Channel channel, byte[] ackName, int sequenceId, RpcLimits limits, RpcMeter meter) {
+    private volatile Cleaner.@Nullable Cleanable cleanable;
+
+    Reply(Channel channel, byte[] ackName, int sequenceId, CallMemory memory, RpcMeter meter) {
         this.channel = channel;
         this.ackName = ackName;
         this.sequenceId = sequenceId;
-        this.limits = limits;
+        this.memory = memory;
         this.meter = meter;
+    }
+
+    /** The handler has returned, and may answer later. */
+    void onHandlerReturned() {
+        if (!answered.get()) {
+            cleanable = ABANDONED.register(this, memory::release);
+        }
+    }
+
+    @Override
+    public void chargeRequestBytes(long bytes) {
+        memory.chargeRequestBytes(bytes);
+    }
+
+    @Override
+    public void reserveReplyBytes(long bytes) {
+        memory.reserveReplyBytes(bytes);
     }
 
     @Override
     public void reply(R reply) {
-        if (!answered.compareAndSet(false, true) || !channel.isActive()) {
+        if (!beginAnswer()) {
             return;
         }
-        ByteBuf out = channel.alloc().ioBuffer();
-        ErrorCode error = ErrorCode.ERR_UNKNOWN;
+        ReplyMemory replies = memory.replies();
+        long reserved = end();
+        ByteBuf out = null;
         try {
+            int bytesMax = (int) replies.replyBytesMax();
+            out = channel.alloc().ioBuffer((int) Math.min(bytesMax, memory.builtBytes() + ENVELOPE_BYTES), bytesMax);
             MessageCodec.writeReply(out, ackName, sequenceId, reply);
-            error = out.readableBytes() <= limits.frameBytesMax() ? ErrorCode.ERR_OK : ErrorCode.ERR_INVALID_DATA;
-            if (!error.isOk()) {
-                LOG.warn(
-                        "{} to {}: a reply of {} bytes cannot be sent, at most {} are possible",
-                        new String(ackName, StandardCharsets.US_ASCII),
-                        channel.remoteAddress(),
-                        out.readableBytes(),
-                        limits.frameBytesMax());
+            if (reserved == 0 && out.capacity() > UNRESERVED_BYTES) {
+                replies.reserve(out.capacity());
+                reserved = out.capacity();
             }
+            ByteBuf whole = out;
+            out = null;
+            send(whole, reserved, false);
+        } catch (IndexOutOfBoundsException e) {
+            LOG.warn("{} to {}: a reply exceeds {} bytes", name(), channel.remoteAddress(), replies.replyBytesMax());
+            sendError(replies.replyTooLarge(), reserved);
+        } catch (LimitExceededException e) {
+            sendError(e, reserved);
         } catch (TException | RuntimeException e) {
-            LOG.error("{}: the reply cannot be written", new String(ackName, StandardCharsets.US_ASCII), e);
+            LOG.error("{}: the reply cannot be written", name(), e);
+            sendError(ErrorCode.ERR_UNKNOWN, "", reserved);
+        } finally {
+            if (out != null) {
+                out.release();
+            }
         }
-        if (!error.isOk()) {
-            out.release();
-            out = channel.alloc().ioBuffer();
-            MessageCodec.writeErrorReply(out, error, ackName, sequenceId);
-        }
-        channel.writeAndFlush(out, channel.voidPromise());
-        meter.answered(System.nanoTime() - startedNanos, !error.isOk());
     }
 
     @Override
@@ -67,12 +104,68 @@ final class Reply<R extends TBase<?, ?>> implements Responder<R> {
         if (error.isOk()) {
             throw new IllegalArgumentException("a request does not fail with ERR_OK");
         }
-        if (!answered.compareAndSet(false, true) || !channel.isActive()) {
-            return;
+        if (beginAnswer()) {
+            sendError(error, "", end());
         }
+    }
+
+    @Override
+    public void fail(LimitExceededException limit) {
+        if (beginAnswer()) {
+            sendError(limit, end());
+        }
+    }
+
+    @Override
+    public void drop() {
+        if (answered.compareAndSet(false, true)) {
+            memory.replies().adjust(-end());
+        }
+    }
+
+    /** True for the first answer, if its connection is still open. */
+    private boolean beginAnswer() {
+        if (!channel.isActive()) {
+            drop();
+        }
+        return answered.compareAndSet(false, true);
+    }
+
+    /** Returns the bytes reserved for the reply. */
+    private long end() {
+        long reserved = memory.endRequest();
+        Cleaner.Cleanable registered = cleanable;
+        if (registered != null) {
+            registered.clean();
+        }
+        return reserved;
+    }
+
+    private void sendError(LimitExceededException limit, long reserved) {
+        sendError(limit.error(), String.valueOf(limit.getMessage()), reserved);
+    }
+
+    private void sendError(ErrorCode error, String message, long reserved) {
         ByteBuf out = channel.alloc().ioBuffer();
-        MessageCodec.writeErrorReply(out, error, ackName, sequenceId);
-        channel.writeAndFlush(out, channel.voidPromise());
-        meter.answered(System.nanoTime() - startedNanos, true);
+        MessageCodec.writeErrorReply(out, error, ackName, sequenceId, message);
+        send(out, reserved, true);
+    }
+
+    private void send(ByteBuf out, long reserved, boolean failed) {
+        ReplyMemory replies = memory.replies();
+        long bytes = (long) out.capacity() + QUEUE_ENTRY_BYTES;
+        replies.adjust(bytes - reserved);
+        replies.onQueued();
+        channel.writeAndFlush(out).addListener(written -> {
+            if (!written.isSuccess() && channel.isActive()) {
+                channel.pipeline().fireExceptionCaught(written.cause());
+            }
+            replies.onSent(bytes);
+        });
+        meter.answered(System.nanoTime() - startedNanos, failed);
+    }
+
+    private String name() {
+        return new String(ackName, StandardCharsets.US_ASCII);
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One reply as it stands in a buffer, the result still unread.
  *
- * @param result from the result struct to the end of the frame; empty if there is an error
+ * @param result from the result struct to the end of the frame; after an error, empty or its message
  */
 record ReplyFrame(ErrorCode error, int sequenceId, ByteBuf result) {
     private static final int LENGTH_BYTES = 4;

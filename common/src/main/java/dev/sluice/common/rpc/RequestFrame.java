@@ -19,9 +19,26 @@ record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, ByteBuf 
      * {@link TException} if what stands there can never become a request.
      */
     static @Nullable RequestFrame read(ByteBuf in, int frameBytesMax) throws TException {
+        int frameBytes = length(in, frameBytesMax);
+        if (frameBytes < 0 || in.readableBytes() < frameBytes) {
+            return null;
+        }
+        int start = in.readerIndex();
+        boolean isV0 = in.getInt(start + 4) == 0;
+        int bodyBytes = in.getInt(start + (isV0 ? 16 : 12));
+        RequestHeader header = isV0
+                ? readV0(in, start)
+                : MessageCodec.readMeta(in.slice(start + MessageCodec.V1_HEADER_BYTES, in.getInt(start + 8)));
+        ByteBuf body = in.slice(start + frameBytes - bodyBytes, bodyBytes);
+        in.skipBytes(frameBytes);
+        return readEnvelope(header.withBodyBytes(bodyBytes), body);
+    }
+
+    /** The length of the next frame, or -1 if its header is incomplete. Consumes nothing, and throws as {@link #read} does. */
+    static int length(ByteBuf in, int frameBytesMax) throws TException {
         int available = in.readableBytes();
         if (available < PREFIX_BYTES) {
-            return null;
+            return -1;
         }
         int start = in.readerIndex();
         if (in.getInt(start) != MessageCodec.MAGIC) {
@@ -38,7 +55,7 @@ record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, ByteBuf 
                     "header of " + lengthField + " bytes, expected " + MessageCodec.V0_HEADER_BYTES + " in version 0");
         }
         if (available < headerBytes) {
-            return null;
+            return -1;
         }
         long metaBytes = version == 0 ? 0 : lengthField;
         long bodyBytes = in.getUnsignedInt(start + (version == 0 ? 16 : 12));
@@ -46,15 +63,7 @@ record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, ByteBuf 
         if (frameBytes > frameBytesMax) {
             throw new TException("frame of " + frameBytes + " bytes, expected at most " + frameBytesMax);
         }
-        if (available < frameBytes) {
-            return null;
-        }
-        RequestHeader header = version == 0
-                ? readV0(in, start)
-                : MessageCodec.readMeta(in.slice(start + headerBytes, (int) metaBytes));
-        ByteBuf body = in.slice((int) (start + headerBytes + metaBytes), (int) bodyBytes);
-        in.skipBytes((int) frameBytes);
-        return readEnvelope(header.withBodyBytes((int) bodyBytes), body);
+        return (int) frameBytes;
     }
 
     private static RequestHeader readV0(ByteBuf in, int start) {

@@ -2,6 +2,7 @@ package dev.sluice.common.rpc;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.memory.MemoryBudget;
 import dev.sluice.wire.admin.NegotiationRequest;
 import dev.sluice.wire.internal.Hello;
 import io.netty.buffer.ByteBuf;
@@ -10,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Objects;
 import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
@@ -21,22 +23,45 @@ import org.slf4j.LoggerFactory;
 final class ServerConnection extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 
+    /** Lower than a frame: the texts of an admin request are copied into errors, logs and JSON. */
+    private static final int ADMIN_BYTES_MAX = 16 << 20;
+
+    private static final int ADMIN_ELEMENTS_MAX = 100_000;
+
+    /** The objects of one decoded element of a list or map, beside its content. */
+    private static final int ELEMENT_BYTES = 128;
+
     private final HandlerTable handlers;
     private final @Nullable HelloDesk helloDesk;
     private final @Nullable Visitor visitor;
     private final RpcLimits limits;
+    private final RpcMemory memory;
+    private final ReplyMemory repliesToClient;
+    private final ReplyMemory repliesToServer;
+    private final StallWatch stallWatch = new StallWatch();
+    private @Nullable ChannelHandlerContext context;
+    private @Nullable RequestIntake intake;
+    private long reads;
+    private boolean paused;
     private @Nullable Peer peer;
     private @Nullable OpenStream<?> stream;
     private @Nullable Caller caller;
     private boolean closing;
-    private boolean decoding;
 
     /** @param guard null: whoever connects may ask everything */
-    ServerConnection(HandlerTable handlers, @Nullable HelloDesk helloDesk, @Nullable Guard guard, RpcLimits limits) {
+    ServerConnection(
+            HandlerTable handlers,
+            @Nullable HelloDesk helloDesk,
+            @Nullable Guard guard,
+            RpcLimits limits,
+            RpcMemory memory) {
         this.handlers = handlers;
         this.helloDesk = helloDesk;
         this.visitor = guard == null ? null : new Visitor(guard);
         this.limits = limits;
+        this.memory = memory;
+        this.repliesToClient = new ReplyMemory(memory.ofClients().replies(), limits, this::resume);
+        this.repliesToServer = new ReplyMemory(memory.ofServers().replies(), limits, this::resume);
     }
 
     /** The server at the other end, as it said hello. */
@@ -51,30 +76,92 @@ final class ServerConnection extends ByteToMessageDecoder {
     }
 
     @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        context = ctx;
+        intake = new RequestIntake(ctx, this::resume);
+    }
+
+    private RequestIntake intake() {
+        return Objects.requireNonNull(intake, "the connection is in a pipeline");
+    }
+
+    @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
         if (closing) {
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (stream == null && !ctx.channel().isWritable()) {
-            return; // what was read already waits here until the replies before it are taken
-        }
-        decoding = true;
-        try {
-            RequestFrame frame = RequestFrame.read(
-                    in, visitor == null ? limits.frameBytesMax() : visitor.frameBytesMax(ctx, limits));
-            if (frame != null) {
-                take(ctx, frame);
+        if (!mustPause(ctx)) {
+            try {
+                intake().read(
+                                in,
+                                visitor == null ? limits.frameBytesMax() : visitor.frameBytesMax(ctx, limits),
+                                (isOfServer() ? memory.ofServers() : memory.ofClients()).requests(),
+                                (frame, budget, reservedBytes) -> receive(ctx, frame, budget, reservedBytes));
+            } catch (TException e) {
+                close(ctx, e.getMessage());
             }
-        } catch (TException e) {
+        }
+        if (closing) {
             in.skipBytes(in.readableBytes());
-            close(ctx, e.getMessage());
-        } finally {
-            decoding = false;
+        } else if (!paused && mustPause(ctx)) {
+            paused = true; // what was read already stays in the input buffer
+            ctx.channel().config().setAutoRead(false);
         }
     }
 
-    private void take(ChannelHandlerContext ctx, RequestFrame frame) throws TException {
+    /** A connection is not read while its next request waits for memory, or while its client does not read its replies. */
+    private boolean mustPause(ChannelHandlerContext ctx) {
+        return intake().isWaitingForMemory()
+                || (stream == null && (!ctx.channel().isWritable() || replies().mustDrain()));
+    }
+
+    /** Continues reading if the reason for the pause is gone. */
+    private void resume() {
+        ChannelHandlerContext ctx = context;
+        if (ctx == null || !paused || closing || mustPause(ctx)) {
+            return;
+        }
+        paused = false;
+        ctx.channel().config().setAutoRead(true);
+        // Not at once: this may be inside a write, or inside the decoder.
+        ctx.executor().execute(() -> {
+            try {
+                // A large frame that is complete is not in the input buffer any more.
+                decode(ctx, Unpooled.EMPTY_BUFFER, List.of());
+                if (!closing) {
+                    super.channelRead(ctx, Unpooled.EMPTY_BUFFER);
+                }
+            } catch (Exception e) {
+                exceptionCaught(ctx, e);
+            }
+        });
+    }
+
+    private boolean isOfServer() {
+        return stream != null || ours() != null;
+    }
+
+    private ReplyMemory replies() {
+        return isOfServer() ? repliesToServer : repliesToClient;
+    }
+
+    private void receive(ChannelHandlerContext ctx, ByteBuf bytes, MemoryBudget budget, long reservedBytes) {
+        CallMemory call = new CallMemory(budget, reservedBytes, replies());
+        boolean handedOver = false;
+        try {
+            handedOver = take(ctx, Objects.requireNonNull(RequestFrame.read(bytes, limits.frameBytesMax())), call);
+        } catch (TException e) {
+            close(ctx, e.getMessage());
+        } finally {
+            if (!handedOver) {
+                call.release();
+            }
+        }
+    }
+
+    /** True if a {@link Reply} has taken over the memory of the call. */
+    private boolean take(ChannelHandlerContext ctx, RequestFrame frame, CallMemory call) throws TException {
         HandlerTable.Row row = handlers.find(
                 frame.name(), frame.name().readerIndex(), frame.name().readableBytes());
         OpenStream<?> open = stream;
@@ -84,13 +171,16 @@ final class ServerConnection extends ByteToMessageDecoder {
                         "a frame of something else than " + open.rpc() + " on the connection of its stream");
             }
             open.onFrame(frame.argument());
-        } else if (row == null || !isOpenTo(row, frame)) {
-            byte[] ackName = row == null ? MessageCodec.ackName(frame.nameBytes()) : row.ackName;
-            new Reply<>(ctx.channel(), ackName, frame.sequenceId(), limits, RpcMeter.NONE)
-                    .fail(ErrorCode.ERR_HANDLER_NOT_FOUND);
-        } else {
-            serve(ctx, row, row.entry, frame);
+            return false;
         }
+        if (row == null || !isOpenTo(row, frame)) {
+            byte[] ackName = row == null ? MessageCodec.ackName(frame.nameBytes()) : row.ackName;
+            new Reply<>(ctx.channel(), ackName, frame.sequenceId(), call, RpcMeter.NONE)
+                    .fail(ErrorCode.ERR_HANDLER_NOT_FOUND);
+            return true;
+        }
+        serve(ctx, row, row.entry, frame, call);
+        return !row.entry.oneWay() && row.entry.streamHandler() == null;
     }
 
     private boolean isOpenTo(HandlerTable.Row row, RequestFrame frame) {
@@ -105,12 +195,30 @@ final class ServerConnection extends ByteToMessageDecoder {
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void serve(
-            ChannelHandlerContext ctx, HandlerTable.Row row, RpcHandlers.Entry<Q, R> entry, RequestFrame frame) {
-        Reply<R> reply = new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), limits, row.meter);
+            ChannelHandlerContext ctx,
+            HandlerTable.Row row,
+            RpcHandlers.Entry<Q, R> entry,
+            RequestFrame frame,
+            CallMemory call) {
+        Reply<R> reply = new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), call, row.meter);
         Responder<R> responder = entry.oneWay() ? NoReply.instance() : reply;
         Q request = entry.rpc().newRequest().get();
+        boolean isAdmin = !row.forPartition && entry.access() == RpcHandlers.Access.CLIENTS;
+        if (isAdmin && frame.header().bodyBytes() > ADMIN_BYTES_MAX) {
+            responder.fail(LimitExceededException.permanent(
+                    "the request has " + frame.header().bodyBytes() + " bytes, above the limit of " + ADMIN_BYTES_MAX
+                            + " bytes for an admin request"));
+            return;
+        }
         try {
-            MessageCodec.readArgument(frame.argument(), request);
+            int elements = MessageCodec.readArgument(
+                    frame.argument(), request, isAdmin ? ADMIN_ELEMENTS_MAX : ByteBufProtocol.ELEMENTS_MAX);
+            if (elements > 0) {
+                call.chargeRequestBytes((long) elements * ELEMENT_BYTES);
+            }
+        } catch (ByteBufProtocol.TooManyElementsException e) {
+            responder.fail(LimitExceededException.permanent(String.valueOf(e.getMessage())));
+            return;
         } catch (TException | RuntimeException e) {
             LOG.info(
                     "{} from {}: body cannot be read: {}",
@@ -123,7 +231,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         if (visitor != null
                 && request instanceof NegotiationRequest step
                 && visitor.negotiates(
-                        ctx, step, new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), limits, row.meter))) {
+                        ctx, step, new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), call, row.meter))) {
             return;
         }
         if (visitor != null && !visitor.admits(ctx, entry.rpc(), frame.header(), request)) {
@@ -133,13 +241,18 @@ final class ServerConnection extends ByteToMessageDecoder {
         try {
             if (request instanceof Hello hello && helloDesk != null) {
                 peer = helloDesk.receive(
-                        hello, new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), limits, row.meter));
+                        hello, new Reply<>(ctx.channel(), row.ackName, frame.sequenceId(), call, row.meter));
                 caller = null;
             } else if (entry.streamHandler() != null) {
                 open(ctx, row, entry, entry.streamHandler(), frame.sequenceId(), request);
             } else if (entry.handler() != null) {
                 entry.handler().handle(caller(ctx), frame.header(), request, responder);
+                if (!entry.oneWay()) {
+                    reply.onHandlerReturned();
+                }
             }
+        } catch (LimitExceededException e) {
+            responder.fail(e);
         } catch (RuntimeException | Error e) {
             LOG.error(
                     "{} from {}: the handler failed", entry.rpc(), ctx.channel().remoteAddress(), e);
@@ -160,7 +273,6 @@ final class ServerConnection extends ByteToMessageDecoder {
                 limits.frameBytesMax());
         opened.onConnected(ctx.channel());
         opened.listener(handler.accept(caller(ctx), opened));
-        ctx.channel().config().setAutoRead(true);
         stream = new OpenStream<>(entry.rpc(), sequenceId, opened);
         opened.onFrame(firstFrame);
     }
@@ -191,16 +303,34 @@ final class ServerConnection extends ByteToMessageDecoder {
     public void channelWritabilityChanged(ChannelHandlerContext ctx) throws Exception {
         OpenStream<?> open = stream;
         if (open == null) {
-            // Who does not take its replies gets no further request read.
-            boolean writable = ctx.channel().isWritable();
-            ctx.channel().config().setAutoRead(writable);
-            if (writable && !decoding) {
-                channelRead(ctx, Unpooled.EMPTY_BUFFER);
-            }
+            resume();
         } else if (ctx.channel().isWritable()) {
             open.stream().onWritable();
         }
         super.channelWritabilityChanged(ctx);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+        if (!StallWatch.CHECK.equals(event)) {
+            super.userEventTriggered(ctx, event);
+            return;
+        }
+        boolean holdsMemory = intake().isWaitingForSender() || replies().hasQueuedReplies();
+        if (stallWatch.isStalled(ctx.channel(), holdsMemory, reads + replies().sentReplies())) {
+            LOG.warn(
+                    "{}: connection closed to free memory: it has not completed its request or read its replies for {} s",
+                    ctx.channel().remoteAddress(),
+                    StallWatch.CHECKS_MAX * StallWatch.CHECK_MS / 1000);
+            closing = true;
+            ctx.close();
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
+        reads++;
+        super.channelRead(ctx, bytes);
     }
 
     /** Without the base class's habit of reading on when no whole frame was there: auto-read decides that. */
@@ -212,7 +342,12 @@ final class ServerConnection extends ByteToMessageDecoder {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) throws Exception {
-        super.channelInactive(ctx);
+        try {
+            super.channelInactive(ctx);
+        } finally {
+            closing = true;
+            intake().close();
+        }
         OpenStream<?> open = stream;
         stream = null;
         if (open != null) {

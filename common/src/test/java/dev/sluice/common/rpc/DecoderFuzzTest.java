@@ -139,7 +139,11 @@ class DecoderFuzzTest {
         RpcHandlers handlers = new RpcHandlers();
         rpcs.forEach(rpc -> answer(handlers, rpc));
         ServerConnection connection = new ServerConnection(
-                new HandlerTable(handlers.entries().values(), code -> RpcMeter.NONE), null, null, LIMITS);
+                new HandlerTable(handlers.entries().values(), code -> RpcMeter.NONE),
+                null,
+                null,
+                LIMITS,
+                RpcMemory.ofHeap());
         return new EmbeddedChannel(connection) {
             @Override
             protected SocketAddress remoteAddress0() {

@@ -2,6 +2,7 @@ package dev.sluice.replica.atomic;
 
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** check_and_set and check_and_mutate: writes rows if a row is as expected. */
@@ -10,6 +11,7 @@ public final class CheckedWrite implements AtomicWrite {
     private final Check check;
     private final List<Then> then;
     private final TableValues values;
+    private final @Nullable IntPredicate reserveFound;
     private Outcome outcome = Outcome.INVALID;
     private byte @Nullable [] found;
 
@@ -18,8 +20,12 @@ public final class CheckedWrite implements AtomicWrite {
      *
      * @param checkKey stored key of the row that is looked at
      * @param then written in this order, atomically
+     * @param reserveFound null if the client does not want the checked value back. Otherwise it reserves memory for a value of that
+     *     length, and nothing is written if it fails
      */
-    public CheckedWrite(byte[] checkKey, Check check, List<Then> then, TableValues values) {
+    public CheckedWrite(
+            byte[] checkKey, Check check, List<Then> then, TableValues values, @Nullable IntPredicate reserveFound) {
+        this.reserveFound = reserveFound;
         this.checkKey = checkKey;
         this.check = check;
         this.then = List.copyOf(then);
@@ -49,8 +55,14 @@ public final class CheckedWrite implements AtomicWrite {
     @Override
     public List<RowChange> evaluate(RowReader rows, long wallMs) {
         byte[] stored = values.live(rows.get(checkKey), wallMs);
-        found = stored == null ? null : values.userData(stored);
-        outcome = check.of(found);
+        byte[] checked = stored == null ? null : values.userData(stored);
+        if (checked != null && reserveFound != null) {
+            if (!reserveFound.test(checked.length)) {
+                return List.of();
+            }
+            found = checked;
+        }
+        outcome = check.of(checked);
         if (outcome != Outcome.DONE) {
             return List.of();
         }
@@ -68,7 +80,7 @@ public final class CheckedWrite implements AtomicWrite {
         return outcome;
     }
 
-    /** Once it is evaluated: the user's data of the row that was looked at, null if there was none. */
+    /** Once it is evaluated: the user's data of the row that was looked at, null if there was none or it is not wanted. */
     public byte @Nullable [] found() {
         return found;
     }

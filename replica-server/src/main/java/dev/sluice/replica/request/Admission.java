@@ -1,7 +1,9 @@
 package dev.sluice.replica.request;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.Responder;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.node.Lease;
 import dev.sluice.replica.replication.RoleName;
@@ -56,6 +58,18 @@ final class Admission {
         boolean enough =
                 view.configuration().memberCount() >= view.configuration().minReplicaCount();
         return enough ? Verdict.SERVE : Verdict.REFUSE_MEMBERS;
+    }
+
+    /** Answers a request that is not served. */
+    void refuse(Verdict verdict, RequestHeader header, Responder<?> responder) {
+        switch (verdict) {
+            case SILENCE -> responder.drop();
+            case REFUSE_SIZE ->
+                responder.fail(LimitExceededException.permanent("the write has " + header.bodyBytes()
+                        + " bytes, above the limit of " + writeBytesMax
+                        + " bytes; split it, or raise [replication] max_allowed_write_size"));
+            default -> responder.fail(verdict.error());
+        }
     }
 
     /** What of a read is looked at before throttling. */

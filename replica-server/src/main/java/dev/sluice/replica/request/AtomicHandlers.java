@@ -1,9 +1,11 @@
 package dev.sluice.replica.request;
 
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.replica.atomic.AtomicWrite;
@@ -25,6 +27,7 @@ import dev.sluice.wire.data.Mutate;
 import dev.sluice.wire.data.MutateOperation;
 import java.util.List;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * incr, check_and_set, check_and_mutate. An operation that does not pass, or whose values are bad, writes no row, but has its
@@ -84,16 +87,14 @@ final class AtomicHandlers {
                 ? StoredKey.of(hashKey, request.getSetSortKey().bytes())
                 : checkKey;
         Then set = new Then(setKey, request.getSetValue().bytes(), request.getSetExpireTsSeconds());
+        CheckedReply<CheckAndSetResponse> reply = new CheckedReply<>(responder);
         CheckedWrite operation = new CheckedWrite(
                 checkKey,
                 new Check(request.getCheckType(), request.getCheckOperand().bytes()),
                 List.of(set),
-                rules.values());
-        write(
-                replica,
-                operation,
-                responder,
-                decree -> checked(replica, operation, request.isReturnCheckValue(), decree));
+                rules.values(),
+                request.isReturnCheckValue() ? reply::reserve : null);
+        write(replica, operation, reply, decree -> checked(replica, operation, request.isReturnCheckValue(), decree));
     }
 
     private void checkAndMutate(
@@ -110,17 +111,19 @@ final class AtomicHandlers {
             responder.reply(mutated(checked(replica)));
             return;
         }
+        CheckedReply<CheckAndMutateResponse> reply = new CheckedReply<>(responder);
         CheckedWrite operation = new CheckedWrite(
                 StoredKey.of(hashKey, request.getCheckSortKey().bytes()),
                 new Check(request.getCheckType(), request.getCheckOperand().bytes()),
                 request.getMutateList().stream()
                         .map(mutate -> then(hashKey, mutate))
                         .toList(),
-                rules.values());
+                rules.values(),
+                request.isReturnCheckValue() ? reply::reserve : null);
         write(
                 replica,
                 operation,
-                responder,
+                reply,
                 decree -> mutated(checked(replica, operation, request.isReturnCheckValue(), decree)));
     }
 
@@ -141,6 +144,40 @@ final class AtomicHandlers {
                 responder.reply(reply.apply(decree));
             }
         });
+    }
+
+    /** Answers a checked write; with the limit instead of the reply, if there was no memory for the checked value. */
+    private static final class CheckedReply<R> implements Responder<R> {
+        private final Responder<R> responder;
+        private @Nullable LimitExceededException refusal;
+
+        private CheckedReply(Responder<R> responder) {
+            this.responder = responder;
+        }
+
+        private boolean reserve(int valueBytes) {
+            try {
+                responder.reserveReplyBytes(valueBytes);
+                return true;
+            } catch (LimitExceededException e) {
+                refusal = e;
+                return false;
+            }
+        }
+
+        @Override
+        public void reply(R reply) {
+            if (refusal == null) {
+                responder.reply(reply);
+            } else {
+                responder.fail(refusal);
+            }
+        }
+
+        @Override
+        public void fail(ErrorCode error) {
+            responder.fail(error);
+        }
     }
 
     private static int errorOf(Outcome outcome) {

@@ -36,6 +36,7 @@ final class Gates {
     @Nullable
     Replica find(Gpid gpid, Responder<?> responder) {
         if (deniesClients.getAsBoolean()) {
+            responder.drop();
             return null;
         }
         Replica replica = replicas.find(gpid);
@@ -81,7 +82,9 @@ final class Gates {
     }
 
     private static void refuse(Responder<?> responder, boolean silently) {
-        if (!silently) {
+        if (silently) {
+            responder.drop();
+        } else {
             responder.fail(ErrorCode.ERR_BUSY);
         }
     }

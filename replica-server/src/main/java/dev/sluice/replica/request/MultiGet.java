@@ -20,12 +20,14 @@ final class MultiGet {
     private final ReadLimits limits;
     private final Deadline deadline;
     private final LiveRows live;
+    private final ReplyRows memory;
     private final List<KeyValue> found = new ArrayList<>();
     private final int countMax;
     private final long bytesMax;
     private long bytes;
 
-    MultiGet(MultiGetRequest request, AppRules rules, LiveRows live, ReadLimits limits, Clock clock) {
+    MultiGet(MultiGetRequest request, AppRules rules, LiveRows live, ReadLimits limits, Clock clock, ReplyRows memory) {
+        this.memory = memory;
         this.request = request;
         this.values = rules.values();
         this.limits = limits;
@@ -145,6 +147,7 @@ final class MultiGet {
 
     private void add(byte[] sortKey, byte[] storedValue) {
         byte[] value = request.isNoValue() ? new byte[0] : values.userData(storedValue);
+        memory.reserveRow((long) sortKey.length + value.length);
         found.add(new KeyValue().setKey(Blob.of(sortKey)).setValue(Blob.of(value)));
         bytes += sortKey.length + value.length;
     }

@@ -8,6 +8,7 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.metrics.LatencyMeter;
 import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
@@ -79,27 +80,29 @@ final class ReadHandlers {
 
     /** Reads one reply from a replica. */
     private interface Reading<Q, R> {
-        R read(Replica replica, ReadableRows rows, AppRules rules, Q request);
+        R read(Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory);
 
         /** The reply if it can be given without the disk; null if not. */
-        default @Nullable R readFromMemory(Replica replica, ReadableRows rows, AppRules rules, Q request) {
+        default @Nullable R readFromMemory(
+                Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory) {
             return null;
         }
     }
 
     /** Reads the row of one stored key. A row that is in memory is read at once: to hand it to a pool costs more. */
     private interface RowReading<R> extends Reading<Blob, R> {
-        R reply(Replica replica, AppRules rules, byte @Nullable [] stored);
+        R reply(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyRows memory);
 
         @Override
-        default R read(Replica replica, ReadableRows rows, AppRules rules, Blob key) {
-            return reply(replica, rules, rows.get(key.bytes()));
+        default R read(Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyRows memory) {
+            return reply(replica, rules, rows.get(key.bytes()), memory);
         }
 
         @Override
-        default @Nullable R readFromMemory(Replica replica, ReadableRows rows, AppRules rules, Blob key) {
+        default @Nullable R readFromMemory(
+                Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyRows memory) {
             byte[] stored = rows.getFromMemory(key.bytes());
-            return stored == ReadableRows.NOT_IN_MEMORY ? null : reply(replica, rules, stored);
+            return stored == ReadableRows.NOT_IN_MEMORY ? null : reply(replica, rules, stored, memory);
         }
     }
 
@@ -128,8 +131,19 @@ final class ReadHandlers {
                 DataRpcs.GET,
                 this::get,
                 reply -> reply.getValue().bytes().length);
-        onRow(handlers, RequestKind.GET, DataRpcs.TTL, this::ttl, reply -> 0);
-        on(handlers, RequestKind.SCAN, DataRpcs.SORTKEY_COUNT, this::sortKeyCount, reply -> 0, false);
+        onRow(
+                handlers,
+                RequestKind.GET,
+                DataRpcs.TTL,
+                (replica, rules, stored, memory) -> ttl(replica, rules, stored),
+                reply -> 0);
+        on(
+                handlers,
+                RequestKind.SCAN,
+                DataRpcs.SORTKEY_COUNT,
+                (replica, rows, rules, hashKey, memory) -> sortKeyCount(replica, rows, rules, hashKey),
+                reply -> 0,
+                false);
         on(
                 handlers,
                 RequestKind.BATCH_GET,
@@ -144,22 +158,30 @@ final class ReadHandlers {
                 handlers,
                 RequestKind.SCAN,
                 DataRpcs.GET_SCANNER,
-                (replica, rows, rules, request) ->
-                        named(scans.open(replica.gpid(), replica.requests(), replica.engine(), rows, rules, request)),
+                (replica, rows, rules, request, memory) -> named(
+                        scans.open(replica.gpid(), replica.requests(), replica.engine(), rows, rules, request, memory)),
                 reply -> bytesOf(reply.getKvs()),
                 false);
         on(
                 handlers,
                 RequestKind.SCAN,
                 DataRpcs.SCAN,
-                (replica, rows, rules, request) ->
-                        named(scans.goOn(replica.gpid(), replica.engine(), rules, request.getContextId())),
+                (replica, rows, rules, request, memory) ->
+                        named(scans.goOn(replica.gpid(), replica.engine(), rules, request.getContextId(), memory)),
                 reply -> bytesOf(reply.getKvs()),
                 false);
         handlers.onOneWay(
                 DataRpcs.CLEAR_SCANNER,
                 Access.CLIENTS,
-                (caller, header, request, responder) -> reads.execute(() -> scans.clear(request.number())));
+                (caller, header, request, responder) -> clearScan(request.number()));
+    }
+
+    private void clearScan(long contextId) {
+        try {
+            reads.execute(() -> scans.clear(contextId));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("scan {} is left to expire: too many reads are waiting", contextId);
+        }
     }
 
     private <R extends TBase<?, ?>> void onRow(
@@ -194,8 +216,8 @@ final class ReadHandlers {
                         responder,
                         header.backupRequest(),
                         () -> begin(read));
-            } else if (verdict != Admission.Verdict.SILENCE) {
-                responder.fail(verdict.error());
+            } else {
+                admission.refuse(verdict, header, responder);
             }
         });
     }
@@ -233,11 +255,15 @@ final class ReadHandlers {
             read.responder().fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             return true;
         }
+        ReplyRows memory = read.responder()::reserveReplyBytes;
         @Nullable R reply;
         try {
             reply = fromMemory
-                    ? read.reading().readFromMemory(replica, rows, rules, read.request())
-                    : read.reading().read(replica, rows, rules, read.request());
+                    ? read.reading().readFromMemory(replica, rows, rules, read.request(), memory)
+                    : read.reading().read(replica, rows, rules, read.request(), memory);
+        } catch (LimitExceededException e) {
+            read.responder().fail(e);
+            return true;
         } catch (EngineException e) {
             // A checkpoint may have replaced the engine under the read; if it is damage, the replica finds it as well.
             LOG.warn("{}: a read failed", replica.gpid(), e);
@@ -301,9 +327,12 @@ final class ReadHandlers {
         return new LiveRows(rules.values(), clock.wallMs(), replica.requests());
     }
 
-    private ReadResponse get(Replica replica, AppRules rules, byte @Nullable [] stored) {
+    private ReadResponse get(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyRows memory) {
         Gpid gpid = replica.gpid();
         byte[] value = live(replica, rules).of(stored);
+        if (value != null) {
+            memory.reserveRow(value.length);
+        }
         return new ReadResponse()
                 .setError(value == null ? StatusCode.NOT_FOUND : StatusCode.OK)
                 .setValue(Blob.of(value == null ? new byte[0] : rules.values().userData(value)))
@@ -360,7 +389,8 @@ final class ReadHandlers {
         return response.setCount(count);
     }
 
-    private BatchGetResponse batchGet(Replica replica, ReadableRows rows, AppRules rules, BatchGetRequest request) {
+    private BatchGetResponse batchGet(
+            Replica replica, ReadableRows rows, AppRules rules, BatchGetRequest request, ReplyRows memory) {
         Gpid gpid = replica.gpid();
         List<FullData> found = new ArrayList<>();
         LiveRows live = live(replica, rules);
@@ -369,10 +399,11 @@ final class ReadHandlers {
                 byte[] value = live.of(snapshot.get(
                         StoredKey.of(key.getHashKey().bytes(), key.getSortKey().bytes())));
                 if (value != null) {
-                    found.add(new FullData(
-                            key.getHashKey(),
-                            key.getSortKey(),
-                            Blob.of(rules.values().userData(value))));
+                    byte[] data = rules.values().userData(value);
+                    memory.reserveRow((long) key.getHashKey().bytes().length
+                            + key.getSortKey().bytes().length
+                            + data.length);
+                    found.add(new FullData(key.getHashKey(), key.getSortKey(), Blob.of(data)));
                 }
             }
         }
@@ -384,10 +415,11 @@ final class ReadHandlers {
                 .setServer(server);
     }
 
-    private MultiGetResponse multiGet(Replica replica, ReadableRows rows, AppRules rules, MultiGetRequest request) {
+    private MultiGetResponse multiGet(
+            Replica replica, ReadableRows rows, AppRules rules, MultiGetRequest request, ReplyRows memory) {
         Gpid gpid = replica.gpid();
         try (EngineSnapshot snapshot = rows.snapshot()) {
-            return new MultiGet(request, rules, live(replica, rules), limits, clock)
+            return new MultiGet(request, rules, live(replica, rules), limits, clock, memory)
                     .run(snapshot)
                     .setAppId(gpid.appId())
                     .setPartitionIndex(gpid.partitionIndex())

@@ -3,6 +3,7 @@ package dev.sluice.replica.request;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Scans that clients have begun: each holds a snapshot and a place in it. One that nobody continued for five minutes ends; so
- * does one whose engine is no longer the replica's. Safe for use by several threads; one scan is continued by one at a time.
+ * does one whose engine is no longer the replica's, and the least recently used when there are too many or they hold too much memory. Safe for use by several threads; one scan is continued by one at a time.
  */
 final class Scans implements AutoCloseable {
     private static final long IDLE_MS_MAX = 300_000;
@@ -35,10 +36,18 @@ final class Scans implements AutoCloseable {
     private static final long BATCH_BYTES_MAX = 16L << 20;
     private static final int ROWS_BETWEEN_LOOKS_AT_THE_CLOCK = 64;
 
+    /** The keys and filter patterns of all open scans, on the heap. */
+    static final long KEY_BYTES_MAX = 64L << 20;
+
+    /** A cursor pins the block of its current row in native memory; this bounds the current rows of all open scans. */
+    static final long PINNED_BYTES_MAX = 1L << 30;
+
     private final Clock clock;
     private final ReadLimits limits;
     private final AtomicLong lastId;
     private final Map<Long, Context> contexts = new ConcurrentHashMap<>();
+    private final AtomicLong keyBytes = new AtomicLong();
+    private final AtomicLong pinnedBytes = new AtomicLong();
 
     Scans(Clock clock, ReadLimits limits) {
         this.clock = clock;
@@ -54,7 +63,8 @@ final class Scans implements AutoCloseable {
             Engine engine,
             ReadableRows rows,
             AppRules rules,
-            GetScannerRequest request) {
+            GetScannerRequest request,
+            ReplyRows memory) {
         ScanResponse response = response(gpid);
         byte[] pattern = request.getHashKeyFilterPattern().bytes();
         if (request.getHashKeyFilterType() == null
@@ -76,11 +86,16 @@ final class Scans implements AutoCloseable {
         }
         Context context =
                 new Context(gpid, counts, engine, rows, rules, request, range, hashFilter, limits.scanRecordsMax());
-        return batch(context, response, rules, limits.scanRecordsMax());
+        try {
+            return batch(context, response, rules, limits.scanRecordsMax(), memory);
+        } catch (RuntimeException e) {
+            context.close();
+            throw e;
+        }
     }
 
-    ScanResponse goOn(Gpid gpid, Engine engine, AppRules rules, long contextId) {
-        Context context = contexts.remove(contextId);
+    ScanResponse goOn(Gpid gpid, Engine engine, AppRules rules, long contextId, ReplyRows memory) {
+        Context context = take(contextId);
         ScanResponse response = response(gpid);
         if (context == null) {
             return response.setError(StatusCode.NOT_FOUND);
@@ -89,11 +104,19 @@ final class Scans implements AutoCloseable {
             context.close();
             return response.setError(StatusCode.NOT_FOUND);
         }
-        return batch(context, response, rules, context.batchSize);
+        try {
+            return batch(context, response, rules, context.batchSize, memory);
+        } catch (LimitExceededException e) {
+            keep(contextId, context); // no row was returned, so the client can repeat the request
+            throw e;
+        } catch (RuntimeException e) {
+            context.close();
+            throw e;
+        }
     }
 
     void clear(long contextId) {
-        Context context = contexts.remove(contextId);
+        Context context = take(contextId);
         if (context != null) {
             context.close();
         }
@@ -123,17 +146,12 @@ final class Scans implements AutoCloseable {
         contexts.keySet().forEach(this::clear);
     }
 
-    private ScanResponse batch(Context context, ScanResponse response, AppRules rules, int examineMax) {
+    private ScanResponse batch(
+            Context context, ScanResponse response, AppRules rules, int examineMax, ReplyRows memory) {
         long limitMs = limits.iterationMs(rules);
         Deadline deadline = Deadline.after(limitMs == 0 ? BATCH_MS_MAX : Math.min(limitMs, BATCH_MS_MAX), clock);
-        Batch batch = new Batch(context.countsOnly());
-        boolean more;
-        try {
-            more = context.read(batch, examineMax, deadline, clock.wallMs());
-        } catch (RuntimeException e) {
-            context.close();
-            throw e;
-        }
+        Batch batch = new Batch(context.countsOnly(), memory);
+        boolean more = context.read(batch, examineMax, deadline, clock.wallMs());
         response.setError(StatusCode.OK).setKvs(batch.rows);
         if (context.countsOnly()) {
             response.setKvCount(batch.count);
@@ -142,13 +160,31 @@ final class Scans implements AutoCloseable {
             context.close();
             return response.setContextId(COMPLETED);
         }
-        if (contexts.size() >= CONTEXTS_MAX) {
+        long id = lastId.incrementAndGet();
+        keep(id, context);
+        return response.setContextId(id);
+    }
+
+    private void keep(long id, Context context) {
+        while (!contexts.isEmpty()
+                && (contexts.size() >= CONTEXTS_MAX
+                        || keyBytes.get() + context.keyBytes() > KEY_BYTES_MAX
+                        || pinnedBytes.get() + context.lastRowBytes > PINNED_BYTES_MAX)) {
             endLongestUnused();
         }
-        long id = lastId.incrementAndGet();
+        keyBytes.addAndGet(context.keyBytes());
+        pinnedBytes.addAndGet(context.lastRowBytes);
         context.usedAtMs = clock.nowMs();
         contexts.put(id, context);
-        return response.setContextId(id);
+    }
+
+    private @Nullable Context take(long id) {
+        Context context = contexts.remove(id);
+        if (context != null) {
+            keyBytes.addAndGet(-context.keyBytes());
+            pinnedBytes.addAndGet(-context.lastRowBytes);
+        }
+        return context;
     }
 
     /** Whoever goes on with it finds no context and opens a new scan. */
@@ -165,20 +201,34 @@ final class Scans implements AutoCloseable {
     /** What one call gives back. */
     private static final class Batch {
         private final boolean countsOnly;
+        private final ReplyRows memory;
         private final List<KeyValue> rows = new ArrayList<>();
         private int count;
         private long bytes;
 
-        private Batch(boolean countsOnly) {
+        private Batch(boolean countsOnly, ReplyRows memory) {
             this.countsOnly = countsOnly;
+            this.memory = memory;
         }
 
-        private void add(KeyValue row) {
-            count++;
+        /** False if there is no memory for the row, which ends the batch. Throws instead if the batch would be empty. */
+        private boolean add(KeyValue row) {
             if (!countsOnly) {
+                long rowBytes =
+                        (long) row.getKey().bytes().length + row.getValue().bytes().length;
+                try {
+                    memory.reserveRow(rowBytes);
+                } catch (LimitExceededException e) {
+                    if (rows.isEmpty()) {
+                        throw e;
+                    }
+                    return false;
+                }
                 rows.add(row);
-                bytes += row.getKey().bytes().length + row.getValue().bytes().length;
+                bytes += rowBytes;
             }
+            count++;
+            return true;
         }
     }
 
@@ -197,6 +247,9 @@ final class Scans implements AutoCloseable {
         private final EngineSnapshot snapshot;
         private final EngineSnapshot.Cursor cursor;
         private volatile long usedAtMs;
+
+        /** Estimates the size of the row at the cursor. */
+        private long lastRowBytes;
 
         private Context(
                 Gpid gpid,
@@ -251,6 +304,13 @@ final class Scans implements AutoCloseable {
             }
         }
 
+        private long keyBytes() {
+            return (long) request.getStartKey().bytes().length
+                    + request.getStopKey().bytes().length
+                    + request.getHashKeyFilterPattern().bytes().length
+                    + request.getSortKeyFilterPattern().bytes().length;
+        }
+
         private boolean countsOnly() {
             return request.isOnlyReturnCount();
         }
@@ -268,9 +328,12 @@ final class Scans implements AutoCloseable {
                     return true;
                 }
                 examined++;
-                KeyValue row = row(cursor.key(), live.of(cursor.value()));
-                if (row != null) {
-                    batch.add(row);
+                byte[] key = cursor.key();
+                byte[] stored = cursor.value();
+                lastRowBytes = (long) key.length + stored.length;
+                KeyValue row = row(key, live.of(stored));
+                if (row != null && !batch.add(row)) {
+                    return true;
                 }
                 cursor.next();
             }

@@ -4,6 +4,8 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.LimitExceededException;
+import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
@@ -76,6 +78,9 @@ final class WriteHandlers {
             Admission.Verdict verdict =
                     admission.ofWrite(replica.view(), gate.rules(), header, keyHash.applyAsLong(request));
             if (verdict == Admission.Verdict.SERVE) {
+                if (!admitsRows(request, header, responder)) {
+                    return;
+                }
                 Throttle.Verdict throttled = gate.ofWrite(header, clock.nowMs());
                 if (throttled.rejected()) {
                     replica.requests().onRejectedWrite();
@@ -86,10 +91,23 @@ final class WriteHandlers {
                     replica.requests().onWrite(kind, header.bodyBytes());
                     writing.write(replica, gate.rules(), request, responder);
                 });
-            } else if (verdict != Admission.Verdict.SILENCE) {
-                responder.fail(verdict.error());
+            } else {
+                admission.refuse(verdict, header, responder);
             }
         });
+    }
+
+    /** Counts the memory for the rows of a write before they are made. False if the write is too large, and was refused. */
+    private static boolean admitsRows(Object request, RequestHeader header, Responder<?> responder) {
+        WriteSize size = WriteSize.of(request);
+        try {
+            size.requireWithinLimits();
+        } catch (LimitExceededException e) {
+            responder.fail(e);
+            return false;
+        }
+        responder.chargeRequestBytes(size.memoryBeyond(header.bodyBytes()));
+        return true;
     }
 
     /** Hash of a stored key; of bytes that are none, whatever: no partition has them. */

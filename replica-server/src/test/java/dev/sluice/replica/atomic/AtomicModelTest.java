@@ -114,7 +114,8 @@ class AtomicModelTest {
                     random.nextInt(4) == 0 ? null : bytes(any(random, TEXTS)),
                     expiry(random)));
         }
-        CheckedWrite write = new CheckedWrite(bytes(key), new Check(type, bytes(operand)), then, values);
+        CheckedWrite write =
+                new CheckedWrite(bytes(key), new Check(type, bytes(operand)), then, values, length -> true);
         List<RowChange> result = write.evaluate(rows, wallMs);
 
         Row row = live(key);

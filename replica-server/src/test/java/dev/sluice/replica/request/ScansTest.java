@@ -8,6 +8,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What of section 5.9 needs time to pass, or an app whose rows lie in the wrong partition. */
 class ScansTest {
+    private static final ReplyRows UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
     private static final ReadLimits LIMITS = new ReadLimits(3_000, 30 << 20, 1_000, 30_000, 0);
     private static final int NOT_FOUND = 1;
@@ -56,19 +59,20 @@ class ScansTest {
         ScanResponse first = open(1);
         time.advance(299_000);
         scans.expire(gpid -> true);
-        ScanResponse second = scans.goOn(GPID, engine, rules, first.getContextId());
+        ScanResponse second = scans.goOn(GPID, engine, rules, first.getContextId(), UNLIMITED);
         assertThat(second.getError()).isZero();
 
         time.advance(299_000);
         scans.expire(gpid -> true);
-        ScanResponse third = scans.goOn(GPID, engine, rules, second.getContextId());
+        ScanResponse third = scans.goOn(GPID, engine, rules, second.getContextId(), UNLIMITED);
         assertThat(third.getError()).isZero();
         assertThat(third.getContextId()).isEqualTo(-1);
 
         ScanResponse left = open(1);
         time.advance(301_000);
         scans.expire(gpid -> true);
-        assertThat(scans.goOn(GPID, engine, rules, left.getContextId()).getError())
+        assertThat(scans.goOn(GPID, engine, rules, left.getContextId(), UNLIMITED)
+                        .getError())
                 .isEqualTo(NOT_FOUND);
     }
 
@@ -77,10 +81,11 @@ class ScansTest {
         fill(3);
         Engine another = engines.open(Path.of("/replica/another"));
 
-        assertThat(scans.goOn(new Gpid(1, 1), engine, rules, open(1).getContextId())
+        assertThat(scans.goOn(new Gpid(1, 1), engine, rules, open(1).getContextId(), UNLIMITED)
                         .getError())
                 .isEqualTo(NOT_FOUND);
-        assertThat(scans.goOn(GPID, another, rules, open(1).getContextId()).getError())
+        assertThat(scans.goOn(GPID, another, rules, open(1).getContextId(), UNLIMITED)
+                        .getError())
                 .isEqualTo(NOT_FOUND);
     }
 
@@ -94,7 +99,8 @@ class ScansTest {
         GetScannerRequest request = request(100)
                 .setHashKeyFilterType(FilterType.FT_MATCH_ANYWHERE)
                 .setHashKeyFilterPattern(Blob.of("3".getBytes(UTF_8)));
-        assertThat(scans.open(GPID, counts, engine, engine, rules, request).getKvs())
+        assertThat(scans.open(GPID, counts, engine, engine, rules, request, UNLIMITED)
+                        .getKvs())
                 .hasSize(1);
         assertThat(counts.filteredRows().total()).isEqualTo(4);
         assertThat(counts.expiredRows().total()).isEqualTo(1);
@@ -107,7 +113,8 @@ class ScansTest {
         scans.end(new Gpid(1, 1));
         scans.end(GPID);
 
-        assertThat(scans.goOn(GPID, engine, rules, context).getError()).isEqualTo(NOT_FOUND);
+        assertThat(scans.goOn(GPID, engine, rules, context, UNLIMITED).getError())
+                .isEqualTo(NOT_FOUND);
     }
 
     /** What it left open would keep the engine open, and no other could take its place. */
@@ -116,7 +123,7 @@ class ScansTest {
     void aScanThatCannotBeginLeavesNothingOpen(String damaged) throws InterruptedException {
         fill(3);
         Engine failing = failing(Engine.class, engine, damaged);
-        assertThatThrownBy(() -> scans.open(GPID, new RequestCounts(0), failing, failing, rules, request(1)))
+        assertThatThrownBy(() -> scans.open(GPID, new RequestCounts(0), failing, failing, rules, request(1), UNLIMITED))
                 .hasMessage("block 7 is damaged");
 
         engine.close();
@@ -144,8 +151,9 @@ class ScansTest {
             assertThat(open(1).getError()).isZero();
         }
 
-        assertThat(scans.goOn(GPID, engine, rules, oldest).getError()).isEqualTo(NOT_FOUND);
-        assertThat(scans.goOn(GPID, engine, rules, next).getError()).isZero();
+        assertThat(scans.goOn(GPID, engine, rules, oldest, UNLIMITED).getError())
+                .isEqualTo(NOT_FOUND);
+        assertThat(scans.goOn(GPID, engine, rules, next, UNLIMITED).getError()).isZero();
     }
 
     @Test
@@ -155,11 +163,12 @@ class ScansTest {
                 AppRules.of(new AppDescription(1, "t", 2, 3, Map.of("replica.split.validate_partition_hash", "true")));
         AppRules plain = AppRules.of(new AppDescription(1, "t", 2, 3, Map.of()));
 
-        int own = scans.open(GPID, new RequestCounts(0), engine, engine, validating, request(100))
+        int own = scans.open(GPID, new RequestCounts(0), engine, engine, validating, request(100), UNLIMITED)
                 .getKvs()
                 .size();
         assertThat(own).isBetween(1, 39);
-        int others = scans.open(new Gpid(1, 1), new RequestCounts(0), engine, engine, validating, request(100))
+        int others = scans.open(
+                        new Gpid(1, 1), new RequestCounts(0), engine, engine, validating, request(100), UNLIMITED)
                 .getKvs()
                 .size();
         assertThat(own + others).isEqualTo(40);
@@ -169,10 +178,11 @@ class ScansTest {
                                 engine,
                                 engine,
                                 validating,
-                                request(100).setValidatePartitionHash(false))
+                                request(100).setValidatePartitionHash(false),
+                                UNLIMITED)
                         .getKvs())
                 .hasSize(40);
-        assertThat(scans.open(GPID, new RequestCounts(0), engine, engine, plain, request(100))
+        assertThat(scans.open(GPID, new RequestCounts(0), engine, engine, plain, request(100), UNLIMITED)
                         .getKvs())
                 .hasSize(40);
     }
@@ -194,8 +204,45 @@ class ScansTest {
                 }));
     }
 
+    @Test
+    void aBatchEndsEarlyWhenMemoryIsShortAndTheScanLosesNoRow() {
+        fill(5);
+        AtomicInteger rowsLeft = new AtomicInteger(2);
+        ReplyRows scarce = bytes -> {
+            if (rowsLeft.getAndDecrement() <= 0) {
+                throw LimitExceededException.temporary("no memory");
+            }
+        };
+
+        ScanResponse first = scans.open(GPID, new RequestCounts(0), engine, engine, rules, request(100), scarce);
+        assertThatThrownBy(() -> scans.goOn(GPID, engine, rules, first.getContextId(), scarce))
+                .isInstanceOf(LimitExceededException.class);
+        ScanResponse rest = scans.goOn(GPID, engine, rules, first.getContextId(), UNLIMITED);
+
+        assertThat(first.getKvs()).hasSize(2);
+        assertThat(rest.getKvs()).hasSize(3).doesNotContainAnyElementsOf(first.getKvs());
+    }
+
+    @Test
+    void theOldestScanEndsWhenTheKeysOfAllScansTakeTooMuchMemory() {
+        fill(3);
+        byte[] stopKey = new byte[(int) (Scans.KEY_BYTES_MAX / 3)];
+        stopKey[0] = -1;
+        GetScannerRequest request = request(1).setStopKey(Blob.of(stopKey));
+        List<Long> ids = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            ids.add(scans.open(GPID, new RequestCounts(0), engine, engine, rules, request, UNLIMITED)
+                    .getContextId());
+            time.advance(1);
+        }
+
+        assertThat(ids)
+                .extracting(id -> scans.goOn(GPID, engine, rules, id, UNLIMITED).getError())
+                .containsExactly(NOT_FOUND, 0, 0);
+    }
+
     private ScanResponse open(int batchSize) {
-        return scans.open(GPID, new RequestCounts(0), engine, engine, rules, request(batchSize));
+        return scans.open(GPID, new RequestCounts(0), engine, engine, rules, request(batchSize), UNLIMITED);
     }
 
     private static GetScannerRequest request(int batchSize) {

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Range reads that take too long give what they have; a client goes on from there. */
 class TimeLimitsTest {
+    private static final ReplyRows UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
     private static final int ROWS = 2_500;
     private static final byte[] HASH_KEY = {7};
@@ -101,12 +102,13 @@ class TimeLimitsTest {
     @Test
     void aBatchOfAScanThatTakesTooLongEndsEarlyAndTheNextGoesOnBehindIt() {
         try (Scans scans = new Scans(time, LIMITS)) {
-            ScanResponse batch = scans.open(GPID, new RequestCounts(0), engine, engine, AppRules.of(null), request());
+            ScanResponse batch =
+                    scans.open(GPID, new RequestCounts(0), engine, engine, AppRules.of(null), request(), UNLIMITED);
             assertThat(batch.getKvs()).hasSizeBetween(1, ROWS - 1);
             int rows = batch.getKvs().size();
             time.stands = true;
             while (batch.getContextId() >= 0) {
-                batch = scans.goOn(GPID, engine, AppRules.of(null), batch.getContextId());
+                batch = scans.goOn(GPID, engine, AppRules.of(null), batch.getContextId(), UNLIMITED);
                 assertThat(batch.getError()).isZero();
                 rows += batch.getKvs().size();
             }
@@ -126,7 +128,8 @@ class TimeLimitsTest {
                             rules,
                             new LiveRows(rules.values(), time.wallMs(), new RequestCounts(0)),
                             LIMITS,
-                            time)
+                            time,
+                            UNLIMITED)
                     .run(snapshot);
         }
     }
