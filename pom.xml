@@ -70,6 +70,7 @@
     <palantir-format.version>2.103.0</palantir-format.version>
 
     <errorprone.checks>-XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,org.junit.jupiter.api.io.TempDir</errorprone.checks>
+    <test.support>${maven.multiModuleProjectDirectory}/test-support</test.support>
     <test.processes>2</test.processes>
     <test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseParallelGC -Xmx1g</test.jvm.args>
   </properties>
@@ -130,6 +131,11 @@
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
+
+  <dependencies>
+    <!-- Every module compiles test-support into its tests. -->
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
+  </dependencies>
 
   <build>
     <pluginManagement>
@@ -220,6 +226,20 @@
         </executions>
       </plugin>
       <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId></plugin>
+      <plugin>
+        <!-- Fixed seeds for all property tests. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-support</id><phase>generate-test-sources</phase>
+            <goals><goal>add-test-source</goal><goal>add-test-resource</goal></goals>
+            <configuration>
+              <sources><source>${test.support}/java</source></sources>
+              <resources><resource><directory>${test.support}/resources</directory></resource></resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -21,6 +21,11 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- This module has no block store. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions><execution><id>contracts</id><phase>none</phase></execution></executions>
+      </plugin>
       <plugin><artifactId>maven-dependency-plugin</artifactId></plugin>
     </plugins>
   </build>

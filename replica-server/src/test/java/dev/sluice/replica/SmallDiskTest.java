@@ -33,10 +33,12 @@ import java.util.Random;
 import java.util.concurrent.CompletionException;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica server whose data lies on a file system of 64 MiB, with the real log and engine. */
+@Tag("long")
 class SmallDiskTest {
     private static final Gpid GPID = new Gpid(1, 0);
     private static final int ROW_BYTES = 30_000;

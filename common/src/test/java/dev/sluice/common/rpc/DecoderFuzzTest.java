@@ -34,7 +34,7 @@ class DecoderFuzzTest {
     /** A pool of buffers grows by megabytes at a time. */
     private static final long BYTES_FREE = 16 << 20;
 
-    private final long seed = Long.getLong("sluice.seed", System.nanoTime());
+    private final long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
     private final Random random = new Random(seed);
     private final RandomMessages messages = new RandomMessages(random);
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -73,7 +73,7 @@ final class ProtocolFuzz {
 
     private static final HostPort NO_SUCH_SERVER = new HostPort("127.0.0.9", 9);
 
-    private final long seed = Long.getLong("sluice.seed", System.nanoTime());
+    private final long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
     private final Random random = new Random(seed);
     private final RandomMessages messages = new RandomMessages(random);
     private final List<Rpc<?, ?>> rpcs;

@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** From a job of Spark, some of whose tasks fail, to the rows that clients read. */
+@Tag("long")
 class SparkLoadTest {
     private static final String APP = "sparked";
     private static final int PARTITIONS = 4;

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The web page of the meta server, in a real Chromium. {@code -Dsluice.screenshots=DIRECTORY} keeps pictures of it; without a
  * Chromium the test is skipped.
  */
+@Tag("long")
 final class WebPageTest {
     /** A path is a text of users: this one would be seen if it were taken for markup. */
     private static final String MARKUP = "<b id=markup>sets";

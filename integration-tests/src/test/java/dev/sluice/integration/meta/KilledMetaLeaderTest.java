@@ -41,6 +41,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -51,6 +52,7 @@ import org.slf4j.LoggerFactory;
  * load runs into it.
  * {@code -Dsluice.leader.rounds=…} does it more often.
  */
+@Tag("long")
 final class KilledMetaLeaderTest {
     private static final Logger LOG = LoggerFactory.getLogger(KilledMetaLeaderTest.class);
     private static final int ROUNDS = Integer.getInteger("sluice.leader.rounds", 3);

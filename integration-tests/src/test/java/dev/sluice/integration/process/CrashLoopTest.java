@@ -43,6 +43,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Real processes are killed with {@code kill -9} and stopped for longer than their lease, one every few seconds, while clients
  * read and write. {@code -Dsluice.crash.rounds=…} runs more rounds, {@code -Dsluice.seed=…} the same choices again.
  */
+@Tag("long")
 final class CrashLoopTest {
     private static final int PARTITIONS = 4;
     private static final int CLIENTS = 3;
@@ -91,7 +93,7 @@ final class CrashLoopTest {
 
     @Test
     void noAcknowledgedWriteIsLostHoweverServersAreKilledAndStopped() throws Exception {
-        long seed = Long.getLong("sluice.seed", System.nanoTime());
+        long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
         System.out.println("seed = " + seed);
         Random random = new Random(seed);
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(CLIENTS);

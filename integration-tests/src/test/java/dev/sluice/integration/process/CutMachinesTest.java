@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * stopped, or killed, for longer than leases last, while all clients go on, and one loads file sets as well. {@code -Dsluice.machines.rounds=…} runs more rounds,
  * {@code -Dsluice.seed=…} the same choices again.
  */
+@Tag("long")
 final class CutMachinesTest {
     private static final int MACHINES = 3;
     private static final int PARTITIONS = 6;
@@ -59,7 +61,7 @@ final class CutMachinesTest {
     void clientsOnBothSidesOfACutAgreeOnWhatWasWritten() throws Exception {
         String obstacle = Machines.obstacle();
         assumeTrue(obstacle.isEmpty(), obstacle);
-        long seed = Long.getLong("sluice.seed", System.nanoTime());
+        long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
         System.out.println("seed = " + seed);
         Random random = new Random(seed);
         try (Machines machines = Machines.start(MACHINES);

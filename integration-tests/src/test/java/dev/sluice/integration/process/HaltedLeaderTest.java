@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * B.2, B.9: the meta server ends as by kill -9 before and after each durable step of a load, at one point in each load; started
  * again, it finds what the journal says, and the load ends well.
  */
+@Tag("long")
 final class HaltedLeaderTest {
     private static final Logger LOG = LoggerFactory.getLogger(HaltedLeaderTest.class);
     private static final int PARTITIONS = 2;

@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** B.2, B.9, S4.6: servers end as by kill -9 at the durable steps of a load, two in each load, and every load ends well. */
+@Tag("long")
 final class HaltedServersTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 1_000;

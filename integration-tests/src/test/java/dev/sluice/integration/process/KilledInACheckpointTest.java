@@ -25,10 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** S1.2: who writes a checkpoint, the primary and the meta leader are killed while it is written and restored; both come to their end. */
+@Tag("long")
 final class KilledInACheckpointTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 8_000;

@@ -27,6 +27,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * B.2, B.9, S4.1: servers are killed in the middle of a load, and it goes on by itself to the same end. S4.2: they start as for the
  * first time.
  */
+@Tag("long")
 final class KilledServersTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 24_000;

@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
     private static final int SEEDS = Integer.getInteger("sluice.seeds", 3_000);
+    private static final int SHORT_SEEDS = 30;
     /** Fewer are through before the optimizing compiler has paid for itself. */
     private static final int OPTIMIZED_SEEDS_MIN = 500;
 
@@ -32,23 +34,29 @@ final class SimulationTest {
     private static final int FAILURES_MAX = 5;
 
     @Test
+    @Tag("long")
     void aClusterSurvivesWhatItPromisesToSurvive(@TempDir Path directory) throws IOException, InterruptedException {
         if (Long.getLong("sluice.seed") == null && SEEDS >= OPTIMIZED_SEEDS_MIN) {
             OptimizedJvm.run(SimulationTest.class, directory.resolve("output"));
         } else {
-            runSeeds();
+            runSeeds(SEEDS);
         }
+    }
+
+    @Test
+    void aClusterSurvivesTheFirstSeeds() throws InterruptedException {
+        runSeeds(SHORT_SEEDS);
     }
 
     public static void main(String[] args) throws InterruptedException {
         QuietServers.quieten();
-        runSeeds();
+        runSeeds(SEEDS);
     }
 
-    private static void runSeeds() throws InterruptedException {
+    private static void runSeeds(int count) throws InterruptedException {
         Long one = Long.getLong("sluice.seed");
-        long first = one == null ? 0 : one;
-        long last = one == null ? SEEDS - 1L : one;
+        long first = one == null ? Long.getLong("sluice.seeds.first", 0) : one;
+        long last = one == null ? first + count - 1 : one;
         Map<String, Long> counts = new TreeMap<>();
         ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
         AtomicLong next = new AtomicLong(first);

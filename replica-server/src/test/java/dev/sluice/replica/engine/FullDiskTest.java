@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Engines on a file system of 48 MiB that others fill. */
+@Tag("long")
 class FullDiskTest {
     private static final int ENGINES = 6;
     private static final int ROWS = 50;

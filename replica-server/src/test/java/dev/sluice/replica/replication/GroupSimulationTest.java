@@ -21,6 +21,7 @@ class GroupSimulationTest {
 
     static LongStream seeds() {
         Long one = Long.getLong("sluice.seed");
-        return one == null ? LongStream.range(0, Long.getLong("sluice.seeds", 100)) : LongStream.of(one);
+        long first = Long.getLong("sluice.seeds.first", 0);
+        return one == null ? LongStream.range(first, first + Long.getLong("sluice.seeds", 100)) : LongStream.of(one);
     }
 }

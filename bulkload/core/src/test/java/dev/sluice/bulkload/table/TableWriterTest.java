@@ -61,7 +61,8 @@ class TableWriterTest {
     }
 
     static IntStream seeds() {
-        return IntStream.range(0, Integer.getInteger("sluice.seeds", 24));
+        int first = Integer.getInteger("sluice.seeds.first", 0);
+        return IntStream.range(first, first + Integer.getInteger("sluice.seeds", 24));
     }
 
     /** Two files in one cache, the second over the first; then RocksDB compacts them, which compares what they say of themselves. */

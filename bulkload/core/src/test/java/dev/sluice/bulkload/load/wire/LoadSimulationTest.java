@@ -57,7 +57,8 @@ final class LoadSimulationTest {
 
     static LongStream seeds() {
         Long one = Long.getLong("sluice.seed");
-        return one != null ? LongStream.of(one) : LongStream.rangeClosed(1, 400);
+        long first = Long.getLong("sluice.seeds.first", 0);
+        return one != null ? LongStream.of(one) : LongStream.rangeClosed(first + 1, first + 400);
     }
 
     @ParameterizedTest
