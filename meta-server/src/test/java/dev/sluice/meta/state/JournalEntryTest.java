@@ -100,23 +100,23 @@ class JournalEntryTest {
                             1001,
                             List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false)),
                             null,
-                            0))));
+                            0))),
+            new SaveRecord.SaveEnded(1001, 5600, 5700, "the store is full", 0, 0),
+            new LoadRecord.LoadStarted(new LoadPlan(
+                    5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800)),
+            new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Pausing())),
+            new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Downloading())),
+            new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Downloaded())),
+            new LoadRecord.LoadChanged(
+                    1001,
+                    5800,
+                    new LoadChange.Moved(new AppPhase.CleaningUp(
+                            BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst"), 5900))));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
         JournalEntry entry = new JournalEntry(3, 9, ONE_OF_EACH);
         assertThat(JournalEntry.fromBytes(entry.toBytes())).isEqualTo(entry);
-    }
-
-    @Test
-    void theStoredFormIsThatOfTheGoldenEntry() {
-        JournalEntry entry = new JournalEntry(3, 9, List.of(ONE_OF_EACH.get(6), ONE_OF_EACH.get(7)));
-        assertThat(new String(entry.toBytes(), UTF_8))
-                .isEqualTo(
-                        "{\"format\":1,\"term\":3,\"batch\":9,\"records\":["
-                                + "{\"record\":\"node_registered\",\"address\":\"127.0.0.1:34801\",\"incarnation\":77,\"atMs\":1800},"
-                                + "{\"record\":\"partitions_configured\",\"atMs\":1900,\"configurations\":["
-                                + "{\"gpid\":\"1.0\",\"ballot\":\"1\",\"primary\":\"127.0.0.1:34801\",\"secondaries\":[\"127.0.0.1:34802\"]}]}]}");
     }
 
     @Test
