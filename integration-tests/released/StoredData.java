@@ -33,13 +33,15 @@ import java.util.stream.Stream;
 
 /**
  * Leaves the data of a cluster behind, with what its apps have to hold in {@code expected.tsv}: app, hash key, sort key, value.
- * {@code make} runs this source with the classes of any commit, so it uses only what every release has.
+ * {@code checkpoints.tsv} lists the rows of app checkpoints in the same way. {@code make} runs this source with the classes of any
+ * commit, so it calls only what every release has, and reaches later features through the shell.
  */
 public final class StoredData {
     /** No other cluster listens there, and the data names these addresses. */
     private static final String HOST = "127.0.83.1";
 
-    private static final List<HostPort> META = List.of(new HostPort(HOST, 34601));
+    private static final List<HostPort> META =
+            List.of(new HostPort(HOST, 34601), new HostPort(HOST, 34602), new HostPort(HOST, 34603));
     private static final List<HostPort> REPLICAS =
             List.of(new HostPort(HOST, 34801), new HostPort(HOST, 34802), new HostPort(HOST, 34803));
     private static final int PARTITIONS = 2;
@@ -47,12 +49,15 @@ public final class StoredData {
     private static final int DECADES_SECONDS = 1_500_000_000;
 
     private final Path directory;
+    private final List<HostPort> metaServers;
     private final OneboxProcesses processes;
     private final SluiceClient client;
     private final Map<String, Map<String, String>> expected = new TreeMap<>();
+    private final Map<String, Map<String, String>> checkpoints = new TreeMap<>();
 
-    private StoredData(Path directory, OneboxProcesses processes, SluiceClient client) {
+    private StoredData(Path directory, List<HostPort> metaServers, OneboxProcesses processes, SluiceClient client) {
         this.directory = directory;
+        this.metaServers = metaServers;
         this.processes = processes;
         this.client = client;
     }
@@ -60,26 +65,51 @@ public final class StoredData {
     public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]).toAbsolutePath();
         boolean isKilled = arguments[1].equals("killed");
-        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), META, REPLICAS, Map.of())
+        int format = Integer.parseInt(arguments[2]);
+        List<HostPort> metaServers = format >= 6 ? META : META.subList(0, 1);
+        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, REPLICAS, Map.of())
                 .with(Map.of(
                         "block_service.local_service.args", directory.resolve("sets").toString(),
                         "replication.allow_fault_points", "true"));
         ClientOptions patient =
                 ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000);
         try (OneboxProcesses processes = OneboxProcesses.start(layout, List.of("-XX:TieredStopAtLevel=1"));
-                SluiceClient client = SluiceClient.connect(META, patient)) {
+                SluiceClient client = SluiceClient.connect(metaServers, patient)) {
             Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
-            StoredData data = new StoredData(directory, processes, client);
+            StoredData data = new StoredData(directory, metaServers, processes, client);
+            if (format >= 2) {
+                await("format " + format, () -> String.valueOf(format)
+                        .equals(client.admin().clusterInfo().get("format")));
+            }
             data.write();
+            if (format >= 3) {
+                data.closeJournalSegment();
+                data.writeImage(1);
+            }
             data.replace();
             data.merge();
             data.loadBehind();
             data.drop();
+            if (format >= 5) {
+                data.checkpoint();
+            }
+            if (format >= 6) {
+                data.checkpointIncrementally();
+                data.schedule();
+                data.pauseCheckpoint();
+                data.markEpochs();
+            }
+            if (format >= 3) {
+                data.writeImage(2);
+                data.awaitJournalPurge();
+            }
+            // What follows is in the journal only, behind the newest image.
             data.pause();
             if (isKilled) {
                 data.killInAPublish();
             }
-            data.saveExpected();
+            data.save("expected.tsv", data.expected);
+            data.save("checkpoints.tsv", data.checkpoints);
         }
         System.exit(0);
     }
@@ -98,7 +128,8 @@ public final class StoredData {
     }
 
     private void replace() throws Exception {
-        Table table = create("replaced", Map.of("replica.bulk_load_generations_kept", "3"));
+        Table table = create("replaced", Map.of(
+                "replica.bulk_load_generations_kept", "3", "replica.bulk_load_generation_kept_seconds", "31536000"));
         put(table, "before", "", "gone", 0);
         load("replaced", "first", LoadMode.REPLACE);
         put(table, "between", "", "gone", 0);
@@ -148,7 +179,115 @@ public final class StoredData {
         processes.awaitReplicaServerEnd(0, Duration.ofMillis(PATIENCE_MS));
         processes.killReplicaServer(1);
         processes.killReplicaServer(2);
-        processes.killMetaServer(0);
+        for (int i = 0; i < metaServers.size(); i++) {
+            processes.killMetaServer(i);
+        }
+    }
+
+    /** Only closed segments are purged, and a new Raft term closes one. */
+    private void closeJournalSegment() throws Exception {
+        for (int i = 0; i < metaServers.size(); i++) {
+            processes.killMetaServer(i);
+        }
+        for (int i = 0; i < metaServers.size(); i++) {
+            processes.startMetaServer(i);
+        }
+        Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
+    }
+
+    /** Returns once every meta server has that many images. */
+    private void writeImage(int count) throws Exception {
+        await("the start of an image", () -> {
+            HostPort leader = HostPort.parse(client.admin().clusterInfo().get("primary_meta_server"));
+            return client.admin().remoteCommand(leader, "meta.checkpoint", List.of()).contains("\"ok\"");
+        });
+        await("image " + count, () -> countFiles("cluster", "image-\\d+") == (long) count * metaServers.size());
+    }
+
+    private void awaitJournalPurge() throws Exception {
+        await("the purge of the journal", () -> countFiles("cluster", "log_(0-\\d+|inprogress_0)") == 0);
+    }
+
+    private void checkpoint() throws Exception {
+        Table table = create("saved", Map.of());
+        for (int i = 0; i < 200; i++) {
+            put(table, "h" + i, "s", "saved" + i, i % 2 == 0 ? 0 : DECADES_SECONDS);
+        }
+        shell("checkpoint_app saved --watch --to " + directory.resolve("sets/backups"));
+        checkpoints.put("full", new TreeMap<>(expected.get("saved")));
+        put(table, "h1", "s", "changed", 0);
+        put(table, "added", "s", "added", 0);
+        remove(table, "h2", "s");
+    }
+
+    private void checkpointIncrementally() throws Exception {
+        shell("checkpoint_app saved --watch --to " + directory.resolve("sets/backups"));
+        checkpoints.put("incremental", new TreeMap<>(expected.get("saved")));
+        put(client.table("saved"), "h3", "s", "in no checkpoint", 0);
+    }
+
+    /** The interval is so long that no further checkpoint is due when a test opens the data. */
+    private void schedule() throws Exception {
+        put(create("scheduled", Map.of()), "one", "", "row", 0);
+        shell("set_checkpoint_schedule scheduled --every 10000d --keep 5 --keep-for 7d --to "
+                + directory.resolve("sets/scheduled"));
+        await("the scheduled checkpoint", () -> countFiles("sets/scheduled", "bulk_load_info") == 1);
+        shell("query_checkpoint scheduled --watch");
+    }
+
+    /** A throttle keeps the checkpoint from ending before it is paused. */
+    private void pauseCheckpoint() throws Exception {
+        Table table = create("interrupted", Map.of());
+        for (int i = 0; i < 200; i++) {
+            put(table, "h" + i, "s", "x".repeat(2_000), 0);
+        }
+        throttle("1");
+        shell("checkpoint_app interrupted --to " + directory.resolve("sets/interrupted"), "pause_checkpoint interrupted");
+        throttle("0");
+    }
+
+    private void throttle(String bytesPerSecond) {
+        for (HostPort server : REPLICAS) {
+            client.admin().remoteCommand(server, "replica.bulk-load-bytes-per-second-max", List.of(bytesPerSecond));
+        }
+    }
+
+    /** Leaves marks between the writes of the mutation logs. */
+    private void markEpochs() throws Exception {
+        Table table = create("marked", Map.of());
+        for (int epoch = 0; epoch < 2; epoch++) {
+            for (int i = 0; i < 10; i++) {
+                put(table, "h" + i, "", "before mark " + epoch, 0);
+            }
+            shell("mark_epoch marked");
+        }
+        put(table, "h0", "", "after the marks", 0);
+    }
+
+    private void shell(String... commands) throws Exception {
+        List<String> words = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "dev.sluice.dist.Sluice",
+                "shell",
+                "-m",
+                String.join(",", metaServers.stream().map(HostPort::toString).toList())));
+        for (String command : commands) {
+            words.addAll(List.of("-c", command));
+        }
+        int exitCode = new ProcessBuilder(words).inheritIO().start().waitFor();
+        if (exitCode != 0) {
+            throw new IllegalStateException(List.of(commands) + " ended with exit code " + exitCode);
+        }
+    }
+
+    private long countFiles(String below, String namePattern) throws Exception {
+        try (Stream<Path> paths = Files.walk(directory.resolve(below))) {
+            return paths.filter(path -> path.getFileName().toString().matches(namePattern))
+                    .count();
+        }
     }
 
     private Table create(String app, Map<String, String> envs) {
@@ -223,10 +362,10 @@ public final class StoredData {
         expected.computeIfAbsent(app, any -> new TreeMap<>()).put(hashKey + "\t" + sortKey, value);
     }
 
-    private void saveExpected() throws Exception {
+    private void save(String file, Map<String, Map<String, String>> tables) throws Exception {
         List<String> lines = new ArrayList<>();
-        expected.forEach((app, rows) -> rows.forEach((key, value) -> lines.add(app + "\t" + key + "\t" + value)));
-        Files.write(directory.resolve("expected.tsv"), lines);
+        tables.forEach((app, rows) -> rows.forEach((key, value) -> lines.add(app + "\t" + key + "\t" + value)));
+        Files.write(directory.resolve(file), lines);
     }
 
     /** Partitions for which a server has staged a load. */

@@ -7,6 +7,7 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -14,7 +15,7 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
 
-/** What is kept of earlier releases: a directory for the first commit of each format version, which {@code released/make} fills. */
+/** What is kept of earlier releases: a directory for each format version, which {@code released/make} fills. */
 final class Releases {
     private Releases() {}
 
@@ -22,8 +23,19 @@ final class Releases {
         Path releases = Path.of(
                 Objects.requireNonNull(Releases.class.getResource("/released")).toURI());
         try (Stream<Path> directories = Files.list(releases)) {
-            return directories.sorted().toList();
+            return directories
+                    .sorted(Comparator.comparingInt(Releases::formatOf))
+                    .toList();
         }
+    }
+
+    static int formatOf(Path release) {
+        return Integer.parseInt(release.getFileName().toString());
+    }
+
+    static Path ofFormat(int format) throws URISyntaxException {
+        return Path.of(Objects.requireNonNull(Releases.class.getResource("/released/" + format))
+                .toURI());
     }
 
     /** Those that brought something to programs, which theirs uses. */

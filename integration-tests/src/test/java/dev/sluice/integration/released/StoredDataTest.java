@@ -7,15 +7,27 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.AdminClient;
+import dev.sluice.client.CheckpointSchedule;
+import dev.sluice.client.CheckpointSource;
+import dev.sluice.client.CheckpointStatus;
+import dev.sluice.client.Checkpoints;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.client.StoredCheckpoint;
+import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.rpc.Formats;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.replica.log.LogOptions;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.log.SegmentedMutationLog;
+import dev.sluice.replica.mutation.Change;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
@@ -24,13 +36,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -41,7 +58,8 @@ final class StoredDataTest {
     /** The data names these addresses, on which nobody else listens. */
     private static final String HOST = "127.0.83.1";
 
-    private static final List<HostPort> META = List.of(new HostPort(HOST, 34601));
+    private static final List<HostPort> META =
+            List.of(new HostPort(HOST, 34601), new HostPort(HOST, 34602), new HostPort(HOST, 34603));
     private static final List<HostPort> REPLICAS =
             List.of(new HostPort(HOST, 34801), new HostPort(HOST, 34802), new HostPort(HOST, 34803));
     private static final int PARTITIONS = 2;
@@ -52,56 +70,248 @@ final class StoredDataTest {
     @TempDir
     private Path directory;
 
-    static Stream<Path> archives() throws Exception {
-        return Releases.all().stream()
-                .flatMap(release -> Stream.of("stopped", "killed").map(end -> release.resolve(end + ".tar.xz")));
+    static Stream<Arguments> newestArchives() throws Exception {
+        List<Path> all = Releases.all();
+        return archives(all.subList(all.size() - 1, all.size()));
     }
 
-    @ParameterizedTest
-    @MethodSource("archives")
-    void everyRowIsThereAndLoadsGoOn(Path archive) throws Exception {
+    static Stream<Arguments> olderArchives() throws Exception {
+        List<Path> all = Releases.all();
+        return archives(all.subList(0, all.size() - 1));
+    }
+
+    private static Stream<Arguments> archives(List<Path> releases) {
+        return releases.stream()
+                .flatMap(release ->
+                        Stream.of("stopped", "killed").map(end -> Arguments.of(Releases.formatOf(release), end)));
+    }
+
+    @ParameterizedTest(name = "format {0}, {1}")
+    @MethodSource("newestArchives")
+    void theNewestStoredFormatOpensCompletely(int format, String end) throws Exception {
+        openAndUse(format, end);
+    }
+
+    @Tag("long")
+    @ParameterizedTest(name = "format {0}, {1}")
+    @MethodSource("olderArchives")
+    void olderFormatsOpenCompletely(int format, String end) throws Exception {
+        openAndUse(format, end);
+    }
+
+    private void openAndUse(int format, String end) throws Exception {
+        Path archive = Releases.ofFormat(format).resolve(end + ".tar.xz");
         Releases.unpack(archive, directory);
-        Map<String, Map<String, String>> expected = expected();
-        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), META, REPLICAS, Map.of())
+        List<HostPort> metaServers = format >= 6 ? META : META.subList(0, 1);
+        if (format >= 3) {
+            assertImagesAndPurgedJournals(metaServers.size());
+        }
+        long lastMark = format >= 6 ? lastEpochMark(archive) : 0;
+        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, REPLICAS, Map.of())
                 .with(Map.of(
                         "block_service.local_service.args",
                         directory.resolve("sets").toString()));
         try (Onebox onebox = Onebox.start(layout);
-                SluiceClient client = SluiceClient.connect(META, PATIENT)) {
-            AdminClient admin = client.admin();
-            List<AppInfo> dropped = await().atMost(PATIENCE)
-                    .ignoreException(ClientException.class)
-                    .until(() -> admin.listApps(AppStatus.AS_DROPPED), apps -> !apps.isEmpty());
-            admin.recallApp(dropped.get(0).getAppId(), "");
-            if (expected.containsKey("published")) {
-                awaitEnd(admin, "published");
+                SluiceClient client = SluiceClient.connect(metaServers, PATIENT)) {
+            assertApps(client);
+            assertPausedLoadResumes(client);
+            assertKeptGenerationsReturn(client);
+            if (format >= 5) {
+                assertCheckpointsRestore(client, format >= 6 ? List.of("full", "incremental") : List.of("full"));
             }
-            for (String app : expected.keySet()) {
-                assertRows(client, app, expected.get(app));
+            if (format >= 6) {
+                assertNextCheckpointIsIncremental(client);
+                assertSchedule(client.admin().checkpoints());
+                assertPausedCheckpointResumes(client);
+                assertEpochsContinue(client, lastMark);
             }
-            assertThat(admin.app("written").getEnvs()).containsEntry("business.info", "kept");
-
-            assertThat(admin.queryBulkLoad("paused").status()).isEqualTo(BulkLoadStatus.BLS_PAUSED);
-            admin.controlBulkLoad("paused", BulkLoadControlType.BLC_RESTART);
-            awaitEnd(admin, "paused");
-            assertThat(rows(client, "paused")).hasSize(31).containsEntry("load\ts0", "paused0");
-
-            admin.rollbackBulkLoad("replaced", firstGeneration(admin, "replaced"));
-            awaitEnd(admin, "replaced");
-            assertThat(rows(client, "replaced")).hasSize(31).containsEntry("load\ts0", "first0");
+            await().atMost(PATIENCE)
+                    .until(() -> client.admin().clusterInfo().get("format"), String.valueOf(Formats.NEWEST)::equals);
         }
     }
 
-    /** What the app's first load made; generation 0 are the rows before it. */
-    private static long firstGeneration(AdminClient admin, String app) throws IOException {
+    /** The record that created the app {@code written} is purged, so only an image can bring that app back. */
+    private void assertImagesAndPurgedJournals(int metaServers) throws IOException {
+        for (int server = 1; server <= metaServers; server++) {
+            Path data = directory.resolve("cluster/meta-" + server);
+            assertThat(find(data, "image-\\d+")).hasSize(2);
+            assertThat(find(data, "log_.*")).isNotEmpty();
+            assertThat(find(data, "log_(0-\\d+|inprogress_0)")).isEmpty();
+        }
+    }
+
+    private void assertApps(SluiceClient client) throws IOException {
+        AdminClient admin = client.admin();
+        Map<String, Map<String, String>> expected = expected("expected.tsv");
+        List<AppInfo> dropped = await().atMost(PATIENCE)
+                .ignoreException(ClientException.class)
+                .until(() -> admin.listApps(AppStatus.AS_DROPPED), apps -> !apps.isEmpty());
+        admin.recallApp(dropped.get(0).getAppId(), "");
+        if (expected.containsKey("published")) {
+            awaitEnd(admin, "published");
+        }
+        expected.forEach((app, rows) -> assertRows(client, app, rows));
+        assertThat(admin.app("written").getEnvs()).containsEntry("business.info", "kept");
+    }
+
+    private static void assertPausedLoadResumes(SluiceClient client) {
+        AdminClient admin = client.admin();
+        assertThat(admin.queryBulkLoad("paused").status()).isEqualTo(BulkLoadStatus.BLS_PAUSED);
+        admin.controlBulkLoad("paused", BulkLoadControlType.BLC_RESTART);
+        awaitEnd(admin, "paused");
+        assertThat(rows(client, "paused")).hasSize(31).containsEntry("load\ts0", "paused0");
+    }
+
+    private static void assertKeptGenerationsReturn(SluiceClient client) throws IOException {
+        AdminClient admin = client.admin();
+        for (HostPort server : REPLICAS) {
+            assertThat(generations(admin, server, "replaced")).hasSize(3 * PARTITIONS);
+        }
+        // Generation 0 has the rows from before the first load.
+        long first = generations(admin, REPLICAS.get(0), "replaced").stream()
+                .filter(generation -> generation > 0)
+                .min(Long::compare)
+                .orElseThrow();
+        admin.rollbackBulkLoad("replaced", first);
+        awaitEnd(admin, "replaced");
+        assertThat(rows(client, "replaced")).hasSize(31).containsEntry("load\ts0", "first0");
+    }
+
+    /** @param names in {@code checkpoints.tsv}, oldest first; each checkpoint is the parent of the next */
+    private void assertCheckpointsRestore(SluiceClient client, List<String> names) throws IOException {
+        Checkpoints checkpoints = client.admin().checkpoints();
+        List<StoredCheckpoint> stored = oldestFirst(checkpoints.list("saved", store("backups")));
+        assertThat(stored).hasSameSizeAs(names).allMatch(StoredCheckpoint::isGood);
+        long parent = 0;
+        for (int i = 0; i < names.size(); i++) {
+            assertThat(stored.get(i).parentEpoch()).isEqualTo(parent);
+            parent = stored.get(i).epoch();
+            assertRestores(
+                    client, "backups", parent, expected("checkpoints.tsv").get(names.get(i)));
+        }
+        assertThat(awaitCheckpoint(checkpoints, "saved").epoch()).isEqualTo(parent);
+    }
+
+    private void assertNextCheckpointIsIncremental(SluiceClient client) throws IOException {
+        Checkpoints checkpoints = client.admin().checkpoints();
+        long parent = awaitCheckpoint(checkpoints, "saved").epoch();
+        long next = checkpoints.start("saved", store("backups"));
+        awaitCheckpoint(checkpoints, "saved");
+
+        assertThat(oldestFirst(checkpoints.list("saved")))
+                .last()
+                .returns(next, StoredCheckpoint::epoch)
+                .returns(parent, StoredCheckpoint::parentEpoch);
+        for (long epoch : List.of(parent, next)) {
+            assertThat(find(directory.resolve("sets/backups/" + epoch), ".*-kept-.*"))
+                    .as("files that checkpoint %s reuses", epoch)
+                    .isNotEmpty();
+        }
+        assertRestores(client, "backups", next, expected("expected.tsv").get("saved"));
+    }
+
+    private static void assertSchedule(Checkpoints checkpoints) {
+        Duration interval = Duration.ofDays(10_000);
+        CheckpointStatus first = awaitCheckpoint(checkpoints, "scheduled");
+        assertThat(checkpoints.schedules("scheduled"))
+                .singleElement()
+                .returns(interval.toSeconds(), CheckpointSchedule::everySeconds)
+                .returns(5, CheckpointSchedule::keep)
+                .returns(Duration.ofDays(7).toSeconds(), CheckpointSchedule::keepSeconds)
+                .returns(false, CheckpointSchedule::isOff)
+                .returns(first.startedAtMs() + interval.toMillis(), CheckpointSchedule::nextMs);
+        assertThat(checkpoints.list("scheduled"))
+                .singleElement()
+                .returns(first.epoch(), StoredCheckpoint::epoch)
+                .matches(StoredCheckpoint::isGood);
+    }
+
+    private void assertPausedCheckpointResumes(SluiceClient client) throws IOException {
+        Checkpoints checkpoints = client.admin().checkpoints();
+        CheckpointStatus paused = checkpoints.query("interrupted").orElseThrow();
+        assertThat(paused).returns(true, CheckpointStatus::isPaused).returns(false, CheckpointStatus::isEnded);
+
+        checkpoints.resume("interrupted");
+
+        assertThat(awaitCheckpoint(checkpoints, "interrupted").epoch()).isEqualTo(paused.epoch());
+        assertRestores(
+                client, "interrupted", paused.epoch(), expected("expected.tsv").get("interrupted"));
+    }
+
+    /** The later of the two epochs that every replica of the app {@code marked} has in its log. */
+    private long lastEpochMark(Path archive) throws IOException {
+        List<List<Long>> marksOfLogs = new ArrayList<>();
+        // Opening a log repairs its tail, which the servers must do themselves.
+        Path copy = Files.createDirectories(directory.resolve("copy"));
+        Releases.unpack(archive, copy);
+        for (Path path : find(copy.resolve("cluster"), "log")) {
+            try (MutationLog log =
+                    SegmentedMutationLog.open(new LocalFileSystem(), path, LogOptions.DEFAULT, Runnable::run)) {
+                marksOfLogs.add(log.read(log.firstDecree(), Integer.MAX_VALUE).stream()
+                        .flatMap(mutation -> mutation.change() instanceof Change.EpochMark mark
+                                ? Stream.of(mark.epoch())
+                                : Stream.empty())
+                        .toList());
+            }
+        }
+        marksOfLogs.removeIf(List::isEmpty);
+        assertThat(marksOfLogs).hasSize(PARTITIONS * REPLICAS.size()).containsOnly(marksOfLogs.get(0));
+        assertThat(marksOfLogs.get(0)).hasSize(2).isSorted();
+        return marksOfLogs.get(0).get(1);
+    }
+
+    private void assertEpochsContinue(SluiceClient client, long lastMark) throws IOException {
+        long epoch = client.epochs().mark(List.of("marked")).join();
+        Table table = client.table("marked");
+        table.put("h0".getBytes(UTF_8), new byte[0], "after the new mark".getBytes(UTF_8))
+                .join();
+
+        assertThat(epoch).isGreaterThan(lastMark);
+        assertThat(rows(table.atEpoch(epoch)))
+                .isEqualTo(expected("expected.tsv").get("marked"));
+    }
+
+    private void assertRestores(SluiceClient client, String below, long epoch, @Nullable Map<String, String> expected) {
+        String app = "restored_" + epoch;
+        client.admin()
+                .checkpoints()
+                .restore(app, CheckpointSource.newest(store(below)).at(epoch));
+        awaitEnd(client.admin(), app);
+        await().atMost(PATIENCE)
+                .ignoreException(ClientException.class)
+                .untilAsserted(() -> assertThat(rows(client, app)).isNotEmpty().isEqualTo(expected));
+    }
+
+    private static CheckpointStatus awaitCheckpoint(Checkpoints checkpoints, String app) {
+        CheckpointStatus ended =
+                await().atMost(PATIENCE).until(() -> checkpoints.query(app).orElseThrow(), CheckpointStatus::isEnded);
+        assertThat(ended.failure()).isEmpty();
+        return ended;
+    }
+
+    private static List<StoredCheckpoint> oldestFirst(List<StoredCheckpoint> checkpoints) {
+        return checkpoints.stream()
+                .sorted(Comparator.comparingLong(StoredCheckpoint::epoch))
+                .toList();
+    }
+
+    private String store(String below) {
+        return directory.resolve("sets").resolve(below).toString();
+    }
+
+    private static List<Path> find(Path below, String namePattern) throws IOException {
+        try (Stream<Path> paths = Files.walk(below)) {
+            return paths.filter(path -> path.getFileName().toString().matches(namePattern))
+                    .toList();
+        }
+    }
+
+    /** The ids of the generations of all the app's replicas on a server. */
+    private static List<Long> generations(AdminClient admin, HostPort server, String app) throws IOException {
         String id = String.valueOf(admin.app(app).getAppId());
-        String kept = admin.remoteCommand(REPLICAS.get(0), "replica.generations", List.of(id));
+        String kept = admin.remoteCommand(server, "replica.generations", List.of(id));
         return new ObjectMapper()
-                .readTree(kept).findValues("id").stream()
-                        .mapToLong(JsonNode::asLong)
-                        .filter(generation -> generation > 0)
-                        .min()
-                        .orElseThrow(() -> new AssertionError(kept));
+                .readTree(kept).findValues("id").stream().map(JsonNode::asLong).toList();
     }
 
     private static void awaitEnd(AdminClient admin, String app) {
@@ -124,7 +334,11 @@ final class StoredDataTest {
     }
 
     private static Map<String, String> rows(SluiceClient client, String app) {
-        try (Stream<dev.sluice.client.Row> rows = client.table(app).scan(ScanOptions.all()).stream()) {
+        return rows(client.table(app));
+    }
+
+    private static Map<String, String> rows(Table table) {
+        try (Stream<dev.sluice.client.Row> rows = table.scan(ScanOptions.all()).stream()) {
             return rows.collect(Collectors.toMap(
                     row -> text(row.hashKey()) + "\t" + text(row.sortKey()),
                     row -> text(row.value()),
@@ -138,9 +352,9 @@ final class StoredDataTest {
     }
 
     /** By app: hash key and sort key, and their value. */
-    private Map<String, Map<String, String>> expected() throws IOException {
+    private Map<String, Map<String, String>> expected(String file) throws IOException {
         Map<String, Map<String, String>> apps = new TreeMap<>();
-        for (String line : Files.readAllLines(directory.resolve("expected.tsv"))) {
+        for (String line : Files.readAllLines(directory.resolve(file))) {
             String[] fields = line.split("\t", -1);
             apps.computeIfAbsent(fields[0], any -> new TreeMap<>()).put(fields[1] + "\t" + fields[2], fields[3]);
         }
