@@ -203,16 +203,29 @@ final class ManifestReader implements AutoCloseable {
 
     private ManifestPin pin(String gpid, FileSetSource source, BulkLoadInfo info, int index) {
         return retried(source.store(), gpid, () -> {
-            Manifest manifest = source.readManifest(info, index);
-            PartitionSource partition = source.partition(index);
+            try {
+                return source.useManifest(info, index, manifest -> pin(source.partition(index), manifest));
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof SourceException fault) {
+                    throw fault;
+                }
+                throw e;
+            }
+        });
+    }
+
+    private ManifestPin pin(PartitionSource partition, Manifest manifest) {
+        try {
             requireFewTinyFiles(partition, manifest);
             partition.checkSizes(manifest);
-            return new ManifestPin(
-                    manifest.digest(),
-                    manifest.files().size(),
-                    manifest.totalBytes(),
-                    manifest.files().stream().allMatch(SstFile::hasMd5));
-        });
+        } catch (SourceException e) {
+            throw new CompletionException(e);
+        }
+        return new ManifestPin(
+                manifest.digest(),
+                manifest.files().size(),
+                manifest.totalBytes(),
+                manifest.files().stream().allMatch(SstFile::hasMd5));
     }
 
     private interface Read<T> {

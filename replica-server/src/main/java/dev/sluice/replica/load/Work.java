@@ -212,12 +212,17 @@ final class Work {
         });
     }
 
+    /** A replica keeps its manifest until the load ends. It needs no layers, and the digest does not cover them. */
+    private static Manifest withoutLayers(Manifest manifest) {
+        return new Manifest(manifest.files(), manifest.mergedRows(), List.of());
+    }
+
     private Manifest readManifest(PartitionSource source) throws SourceException, StoppedException {
         long waitedMs = 0;
         for (int attempt = 1; ; attempt++) {
             stop.throwIfStopped();
             try {
-                Manifest manifest = source.readManifest(order.manifestDigest());
+                Manifest manifest = withoutLayers(source.readManifest(order.manifestDigest()));
                 if (node.publicKey().isPresent()) {
                     requireSigned(source, node.publicKey().get());
                 }

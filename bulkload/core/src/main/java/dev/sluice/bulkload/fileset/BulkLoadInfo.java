@@ -6,6 +6,7 @@ import dev.sluice.common.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 
 /**
  * Describes a file set: the app that it is for and its number of partitions.
@@ -41,6 +42,11 @@ public record BulkLoadInfo(
 
     /** Largest description that is read; one of {@link #PARTITIONS_MAX} digests takes more than half of it. */
     public static final int BYTES_MAX = 16 * 1024 * 1024;
+
+    private static final int DIGEST_CHARACTERS = 64;
+
+    /** Of all envs of a saved app; more than any app can have. */
+    private static final int ENV_CHARACTERS_MAX = 2 << 20;
 
     public BulkLoadInfo {
         manifestDigests = List.copyOf(manifestDigests);
@@ -115,6 +121,9 @@ public record BulkLoadInfo(
         if (!digests.isEmpty() && digests.size() != partitionCount) {
             throw json.fault("manifests", digests.size() + " digests, expected " + partitionCount);
         }
+        if (digests.stream().anyMatch(digest -> digest.length() > DIGEST_CHARACTERS)) {
+            throw json.fault("manifests", "expected digests of " + DIGEST_CHARACTERS + " hex digits");
+        }
         return new BulkLoadInfo(
                 appId,
                 appName,
@@ -130,10 +139,16 @@ public record BulkLoadInfo(
             return Optional.empty();
         }
         SetJson saved = json.requireObject(SAVED_APP);
-        return Optional.of(new SavedApp(
-                saved.requireLong("epoch"),
-                saved.requireInt("replicas"),
-                saved.requireTexts("envs", SavedApp.ENVS_MAX)));
+        long epoch = saved.requireLong("epoch");
+        int replicas = saved.requireInt("replicas");
+        SortedMap<String, String> envs = saved.requireTexts("envs", SavedApp.ENVS_MAX);
+        long characters = envs.entrySet().stream()
+                .mapToLong(env -> env.getKey().length() + env.getValue().length())
+                .sum();
+        if (characters > ENV_CHARACTERS_MAX) {
+            throw saved.fault("envs", characters + " characters, above the limit of " + ENV_CHARACTERS_MAX);
+        }
+        return Optional.of(new SavedApp(epoch, replicas, envs));
     }
 
     /** True for the content of {@link #toJsonInSwitch}. */

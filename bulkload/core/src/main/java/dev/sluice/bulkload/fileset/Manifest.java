@@ -1,9 +1,12 @@
 package dev.sluice.bulkload.fileset;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
 import java.nio.charset.StandardCharsets;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -11,6 +14,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -41,6 +45,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
     private static final String FILES = "files";
     private static final String MERGED_ROWS = "merged_rows";
     private static final String LAYERS = "layers";
+    private static final String KEYS = "keys";
 
     public Manifest {
         files = List.copyOf(files);
@@ -98,9 +103,13 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
 
     /** Reads the JSON of the file at the path, which is for messages only. */
     public static Manifest parse(String path, byte[] content) throws SourceException {
-        SetJson json = SetJson.parse(path, content, BYTES_MAX);
         Set<SstFileName> names = new HashSet<>();
-        List<SstFile> files = parseFiles(path, json, FILES, names);
+        SetJson json = SetJson.parse(
+                path,
+                content,
+                BYTES_MAX,
+                Map.of(FILES, fileParser(path, FILES, names), LAYERS + "." + KEYS, fileParser(path, LAYERS, names)));
+        List<SstFile> files = json.requireConverted(FILES, SstFile.class);
         long sum = 0;
         for (SstFile file : files) {
             if (file.size() > Long.MAX_VALUE - sum) {
@@ -114,13 +123,17 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         }
         OptionalLong mergedRows =
                 json.has(MERGED_ROWS) ? OptionalLong.of(json.requireLong(MERGED_ROWS)) : OptionalLong.empty();
-        return new Manifest(files, mergedRows, parseLayers(path, json, files.size(), names));
+        return new Manifest(files, mergedRows, parseLayers(json, files.size()));
     }
 
-    private static List<SstFile> parseFiles(String path, SetJson json, String member, Set<SstFileName> names)
-            throws SourceException {
-        List<SstFile> files = new ArrayList<>();
-        for (SetJson entry : json.requireObjects(member, FILES_MAX)) {
+    /** Converts at most {@link #FILES_MAX} entries. */
+    private static JsonTree.Converter fileParser(String path, String member, Set<SstFileName> names) {
+        AtomicInteger count = new AtomicInteger();
+        return entry -> {
+            if (count.incrementAndGet() > FILES_MAX) {
+                throw SourceException.damaged(
+                        path, member + ": more than the limit of " + FILES_MAX + " files for one partition");
+            }
             SstFileName name = SstFileName.parse(path, entry.requireText("name"));
             if (!names.add(name)) {
                 throw entry.fault("name", name + " is listed twice");
@@ -130,13 +143,11 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
             if (!md5.isEmpty() && !SstFile.isMd5(md5)) {
                 throw entry.fault("md5", "expected 32 hex digits, or nothing");
             }
-            files.add(new SstFile(name, size, md5, SstFacts.parse(entry)));
-        }
-        return files;
+            return new SstFile(name, size, md5, SstFacts.parse(entry));
+        };
     }
 
-    private static List<Layer> parseLayers(String path, SetJson json, int filesTotal, Set<SstFileName> names)
-            throws SourceException {
+    private static List<Layer> parseLayers(SetJson json, int filesTotal) throws SourceException {
         List<Layer> layers = new ArrayList<>();
         if (!json.has(LAYERS)) {
             return layers;
@@ -148,7 +159,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
                 throw entry.fault(FILES, "expected 1 or more");
             }
             sum += files;
-            layers.add(new Layer(files, entry.requireLong("row_bytes"), parseFiles(path, entry, "keys", names)));
+            layers.add(new Layer(files, entry.requireLong("row_bytes"), entry.requireConverted(KEYS, SstFile.class)));
         }
         if (sum != filesTotal) {
             throw json.fault(LAYERS, "have " + sum + " files, there are " + filesTotal);
@@ -180,44 +191,58 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
 
     /** The file's content. */
     public byte[] toJson() {
-        return toJson(layers);
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        write(content, layers);
+        return content.toByteArray();
     }
 
-    private byte[] toJson(List<Layer> writtenLayers) {
-        ObjectNode json = SetJson.MAPPER.createObjectNode();
-        put(json.putArray(FILES), files);
-        json.put("file_total_size", totalBytes());
-        // Behind the members that Pegasus knows: its reader stops at the first one that it does not.
-        mergedRows.ifPresent(rows -> json.put(MERGED_ROWS, rows));
-        if (!writtenLayers.isEmpty()) {
-            ArrayNode entries = json.putArray(LAYERS);
-            for (Layer layer : writtenLayers) {
-                ObjectNode entry = entries.addObject().put(FILES, layer.files()).put("row_bytes", layer.rowBytes());
-                put(entry.putArray("keys"), layer.keys());
+    /** Writes without a tree, which would take several times the memory of the manifest. */
+    private void write(OutputStream out, List<Layer> writtenLayers) {
+        try (JsonGenerator json = SetJson.MAPPER.createGenerator(new OutputStreamWriter(out, StandardCharsets.UTF_8))) {
+            json.writeStartObject();
+            write(json, FILES, files);
+            json.writeNumberField("file_total_size", totalBytes());
+            // Behind the members that Pegasus knows: its reader stops at the first one that it does not.
+            if (mergedRows.isPresent()) {
+                json.writeNumberField(MERGED_ROWS, mergedRows.getAsLong());
             }
-        }
-        try {
-            return SetJson.MAPPER.writeValueAsString(json).getBytes(StandardCharsets.UTF_8);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a tree of plain values could not be written", e);
+            if (!writtenLayers.isEmpty()) {
+                json.writeArrayFieldStart(LAYERS);
+                for (Layer layer : writtenLayers) {
+                    json.writeStartObject();
+                    json.writeNumberField(FILES, layer.files());
+                    json.writeNumberField("row_bytes", layer.rowBytes());
+                    write(json, KEYS, layer.keys());
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+            }
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new IllegalStateException("plain values could not be written to memory", e);
         }
     }
 
-    private static void put(ArrayNode entries, List<SstFile> files) {
+    private static void write(JsonGenerator json, String member, List<SstFile> files) throws IOException {
+        json.writeArrayFieldStart(member);
         for (SstFile file : files) {
-            ObjectNode entry = entries.addObject()
-                    .put("name", file.name().value())
-                    .put("size", file.size())
-                    .put("md5", file.md5());
-            file.facts()
-                    .ifPresent(facts -> entry.put("rows", facts.rows())
-                            .put("crc32c", facts.crc32cText())
-                            .put("first_key", facts.firstKey())
-                            .put("last_key", facts.lastKey())
-                            .put("rows_that_expire", facts.rowsThatExpire())
-                            .put("first_expiry", facts.firstExpiry())
-                            .put("last_expiry", facts.lastExpiry()));
+            json.writeStartObject();
+            json.writeStringField("name", file.name().value());
+            json.writeNumberField("size", file.size());
+            json.writeStringField("md5", file.md5());
+            if (file.facts().isPresent()) {
+                SstFacts facts = file.facts().get();
+                json.writeNumberField("rows", facts.rows());
+                json.writeStringField("crc32c", facts.crc32cText());
+                json.writeStringField("first_key", facts.firstKey());
+                json.writeStringField("last_key", facts.lastKey());
+                json.writeNumberField("rows_that_expire", facts.rowsThatExpire());
+                json.writeNumberField("first_expiry", facts.firstExpiry());
+                json.writeNumberField("last_expiry", facts.lastExpiry());
+            }
+            json.writeEndObject();
         }
+        json.writeEndArray();
     }
 
     /**
@@ -227,7 +252,9 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
      */
     public String digest() {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(toJson(List.of())));
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            write(new DigestOutputStream(OutputStream.nullOutputStream(), digest), List.of());
+            return HexFormat.of().formatHex(digest.digest());
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java has SHA-256", e);
         }

@@ -1,12 +1,13 @@
 package dev.sluice.bulkload.fileset;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.POJONode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,20 +19,22 @@ import java.util.TreeMap;
 final class SetJson {
     /** No member is repeated, nothing stands behind the object, nesting and lengths are bounded. */
     static final ObjectMapper MAPPER = new ObjectMapper(JsonFactory.builder()
-                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-                    .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxNestingDepth(16)
-                            .maxStringLength(64 * 1024)
-                            .build())
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            // The factory would keep the field names of every file that it has ever read.
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(16)
+                    .maxNameLength(1024)
+                    .maxStringLength(64 * 1024)
                     .build())
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+            .build());
 
     private final String path;
     private final String where;
     private final JsonNode node;
 
-    private SetJson(String path, String where, JsonNode node) {
+    SetJson(String path, String where, JsonNode node) {
         this.path = path;
         this.where = where;
         this.node = node;
@@ -39,12 +42,18 @@ final class SetJson {
 
     /** Parses the bytes of the file at the path, which is for messages only. */
     static SetJson parse(String path, byte[] content, int bytesMax) throws SourceException {
+        return parse(path, content, bytesMax, Map.of());
+    }
+
+    /** The same with converters for long arrays, whose results {@link #requireConverted} returns. */
+    static SetJson parse(String path, byte[] content, int bytesMax, Map<String, JsonTree.Converter> converters)
+            throws SourceException {
         if (content.length > bytesMax) {
             throw SourceException.damaged(path, content.length + " bytes, at most " + bytesMax + " are read");
         }
         JsonNode node;
-        try {
-            node = MAPPER.readTree(content);
+        try (JsonParser parser = MAPPER.createParser(content)) {
+            node = new JsonTree(path, parser, converters).read();
         } catch (JsonProcessingException e) {
             throw SourceException.damaged(path, "not JSON: " + e.getOriginalMessage());
         } catch (IOException e) {
@@ -128,6 +137,22 @@ final class SetJson {
             objects[i] = new SetJson(path, where + member + "[" + i + "].", value.get(i));
         }
         return objects;
+    }
+
+    /** An array of objects that were converted while parsing. */
+    <T> List<T> requireConverted(String member, Class<T> type) throws SourceException {
+        JsonNode value = require(member);
+        if (!value.isArray()) {
+            throw fault(member, "expected an array");
+        }
+        List<T> entries = new ArrayList<>(value.size());
+        for (JsonNode each : value) {
+            if (!(each instanceof POJONode converted)) {
+                throw fault(member + "[" + entries.size() + "]", "expected an object");
+            }
+            entries.add(type.cast(converted.getPojo()));
+        }
+        return entries;
     }
 
     SetJson requireObject(String member) throws SourceException {

@@ -47,6 +47,9 @@ public record SstFacts(
 
     /** Reads the members of a manifest's entry; empty if they are not all there as they should be: others may have such names. */
     static Optional<SstFacts> parse(SetJson entry) {
+        if (!entry.has("rows")) {
+            return Optional.empty();
+        }
         try {
             long rows = entry.requireLong("rows");
             return rows < 1

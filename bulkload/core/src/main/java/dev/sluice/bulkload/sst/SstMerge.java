@@ -32,6 +32,9 @@ public final class SstMerge implements RowCursor, AutoCloseable {
     /** Files that are open at the same time. */
     public static final int OPEN_MAX = 500;
 
+    /** The first keys of all files are kept together. */
+    private static final long FIRST_KEY_BYTES_MAX = 64L << 20;
+
     private final Options options = new Options();
     /** Fills no cache also because files of old writers have no identity, by which it could tell their blocks apart. */
     private final ReadOptions readOptions = new ReadOptions().setFillCache(false);
@@ -39,6 +42,7 @@ public final class SstMerge implements RowCursor, AutoCloseable {
     private final List<FileRows> files = new ArrayList<>();
     private final MergeCursor merged;
     private int open;
+    private long firstKeyBytes;
 
     /** Looks at the first row of each file. */
     public SstMerge(List<Path> paths) throws IOException {
@@ -104,6 +108,13 @@ public final class SstMerge implements RowCursor, AutoCloseable {
             boolean isThere = isValid(current);
             if (isFirst && isThere) {
                 firstKey = current.key();
+                firstKeyBytes += firstKey.length;
+                if (firstKeyBytes > FIRST_KEY_BYTES_MAX) {
+                    throw new SstException(SourceException.damaged(
+                            name(),
+                            "the first keys of the files to merge exceed the limit of " + FIRST_KEY_BYTES_MAX
+                                    + " bytes together: build the set with fewer files"));
+                }
             }
             if (isFirst || !isThere) {
                 close();

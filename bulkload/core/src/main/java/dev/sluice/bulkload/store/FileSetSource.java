@@ -6,12 +6,12 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.Origin;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.ParallelFiles;
-import dev.sluice.common.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,26 +27,42 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
      * where readers look for them that know no digests.
      */
     public boolean isInSwitch() throws SourceException {
-        String path = location.infoPath();
-        return BulkLoadInfo.isInSwitch(
-                path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
+        return partition(0).readInfo(BulkLoadInfo::isInSwitch);
     }
 
     /** How it came to be, as far as the description says. */
     public Origin readOrigin() throws SourceException {
-        String path = location.infoPath();
-        return Origin.parse(
-                path, StoredObjects.read(store, path, BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND));
+        return partition(0).readInfo(Origin::parse);
     }
 
     /** Reads the manifest of a partition, and refuses it if it is of another build than the description. */
     public Manifest readManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
+        return useManifest(info, partitionIndex, manifest -> manifest);
+    }
+
+    /**
+     * Reads a manifest as {@link #readManifest} does, and passes it to the function. The manifest counts against the process's
+     * memory for concurrent reads until the function returns, so the function must not read another manifest or description.
+     */
+    public <T> T useManifest(BulkLoadInfo info, int partitionIndex, Function<Manifest, T> use) throws SourceException {
+        try (Parsed<Manifest> manifest = openManifest(info, partitionIndex)) {
+            return use.apply(manifest.content());
+        }
+    }
+
+    private Parsed<Manifest> openManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
         PartitionSource partition = partition(partitionIndex);
-        Manifest manifest = info.manifestDigests().isEmpty()
-                ? partition.readManifest()
+        Parsed<Manifest> manifest = info.manifestDigests().isEmpty()
+                ? partition.readManifestAt(partition.manifestPath())
                 : partition.findManifest(info.manifestDigests().get(partitionIndex));
-        info.requireManifest(partition.manifestPath(), partitionIndex, manifest.digest());
-        return manifest;
+        try {
+            info.requireManifest(
+                    partition.manifestPath(), partitionIndex, manifest.content().digest());
+            return manifest;
+        } catch (SourceException e) {
+            manifest.close();
+            throw e;
+        }
     }
 
     /** A whole set as it is described: that of one moment. */
@@ -82,8 +98,8 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
         try {
             ParallelFiles.forEach(
                     IntStream.range(0, info.partitionCount()).boxed().toList(), index -> {
-                        try {
-                            Manifest manifest = readManifest(info, index);
+                        try (Parsed<Manifest> parsed = openManifest(info, index)) {
+                            Manifest manifest = parsed.content();
                             partition(index).checkSizes(manifest);
                             rows.add(manifest.rows().orElse(0));
                             bytes.add(manifest.totalBytes());

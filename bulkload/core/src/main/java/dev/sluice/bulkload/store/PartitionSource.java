@@ -23,8 +23,12 @@ public record PartitionSource(BlockStore store, String partitionPath) {
 
     /** Reads the description of the whole set. A missing one is ERR_OBJECT_NOT_FOUND, a malformed one ERR_CORRUPTION. */
     public BulkLoadInfo readInfo() throws SourceException {
-        byte[] content = StoredObjects.read(store, infoPath(), BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND);
-        return BulkLoadInfo.parse(infoPath(), content);
+        return readInfo(BulkLoadInfo::parse);
+    }
+
+    <T> T readInfo(StoredObjects.Parser<T> parser) throws SourceException {
+        return StoredObjects.read(store, infoPath(), BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND, parser)
+                .release();
     }
 
     /** Path of a file. */
@@ -36,16 +40,16 @@ public record PartitionSource(BlockStore store, String partitionPath) {
      * Reads and checks the manifest. Asks the store once; a {@link SourceException} whose remedy is RETRY may go away.
      */
     public Manifest readManifest() throws SourceException {
-        return readManifestAt(manifestPath());
+        return readManifestAt(manifestPath()).release();
     }
 
-    private Manifest readManifestAt(String path) throws SourceException {
-        return Manifest.parse(path, StoredObjects.read(store, path, Manifest.BYTES_MAX, ErrorCode.ERR_CORRUPTION));
+    Parsed<Manifest> readManifestAt(String path) throws SourceException {
+        return StoredObjects.read(store, path, Manifest.BYTES_MAX, ErrorCode.ERR_CORRUPTION, Manifest::parse);
     }
 
     /** Reads the manifest, and refuses it if it is not the one that was pinned when the load started. */
     public Manifest readManifest(String pinnedDigest) throws SourceException {
-        Manifest manifest = findManifest(pinnedDigest);
+        Manifest manifest = findManifest(pinnedDigest).release();
         String digest = manifest.digest();
         if (!digest.equals(pinnedDigest)) {
             throw SourceException.damaged(
@@ -60,13 +64,14 @@ public record PartitionSource(BlockStore store, String partitionPath) {
      * The manifest of that digest, if there is one; otherwise the one that is in its place. While a set takes the place of an
      * older one, its manifest may lie beside the older one still.
      */
-    Manifest findManifest(String digest) throws SourceException {
+    Parsed<Manifest> findManifest(String digest) throws SourceException {
         for (String path : new String[] {manifestPath(), partitionPath + "/" + FileSetLocation.manifestName(digest)}) {
             try {
-                Manifest manifest = readManifestAt(path);
-                if (manifest.digest().equals(digest)) {
+                Parsed<Manifest> manifest = readManifestAt(path);
+                if (manifest.content().digest().equals(digest)) {
                     return manifest;
                 }
+                manifest.close();
             } catch (SourceException e) {
                 if (e.remedy() != Remedy.FIX_THE_SOURCE) {
                     throw e;
@@ -75,7 +80,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
             }
         }
         // It may have come into its place after the first look.
-        return readManifest();
+        return readManifestAt(manifestPath());
     }
 
     /** Opens a part of a file. */

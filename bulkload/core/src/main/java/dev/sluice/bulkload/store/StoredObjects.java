@@ -3,35 +3,79 @@ package dev.sluice.bulkload.store;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Reads the small files of a set whole. */
+/** Reads and parses the JSON files of a set. All reads of this process share one memory budget, and wait for it. */
 final class StoredObjects {
+    static final MemoryBudget MEMORY = MemoryBudget.ofHeap(8);
+
+    /** The bytes of the file and the strings that are made from them. */
+    private static final int COPIES = 3;
+
+    /** The objects of a parsed file take at most this multiple of its size, and the parser limits their number. */
+    private static final int OBJECT_FACTOR = 30;
+
+    private static final long OBJECT_BYTES_MAX = 48L << 20;
+
     private StoredObjects() {}
 
-    /** Reads a file of bounded size. If it is missing the error has the code that is given for that. */
-    static byte[] read(BlockStore store, String path, int bytesMax, ErrorCode missing) throws SourceException {
+    interface Parser<T> {
+        T parse(String path, byte[] content) throws SourceException;
+    }
+
+    /**
+     * Reads a file of bounded size. If it is missing the error has the code that is given for that. The caller must close the
+     * result before it reads another file.
+     */
+    static <T> Parsed<T> read(BlockStore store, String path, int bytesMax, ErrorCode missing, Parser<T> parser)
+            throws SourceException {
         try {
             long size = store.size(path);
             if (size > bytesMax) {
                 throw SourceException.damaged(path, size + " bytes, at most " + bytesMax + " are read");
             }
-            byte[] content;
-            try (InputStream in = store.open(path, 0, size)) {
-                content = in.readNBytes((int) size);
+            long bytes =
+                    Math.min(MEMORY.reservationMax(), COPIES * size + Math.min(OBJECT_FACTOR * size, OBJECT_BYTES_MAX));
+            MEMORY.reserve(bytes);
+            Parsed<T> parsed = null;
+            try {
+                parsed = new Parsed<>(parser.parse(path, content(store, path, (int) size)), MEMORY, bytes);
+                return parsed;
+            } finally {
+                if (parsed == null) {
+                    MEMORY.release(bytes);
+                }
             }
-            if (content.length != size) {
-                throw new BlockStoreException(
-                        BlockStoreException.Kind.TRANSIENT,
-                        path + ": the store said " + size + " bytes and gave " + content.length);
-            }
-            return content;
         } catch (BlockStoreException e) {
             throw failure(path, e, missing, ErrorCode.ERR_FS_INTERNAL);
         } catch (IOException e) {
             throw new SourceException(path, String.valueOf(e.getMessage()), ErrorCode.ERR_FS_INTERNAL, Remedy.RETRY, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SourceException(
+                    path, "interrupted while waiting for memory", ErrorCode.ERR_FS_INTERNAL, Remedy.RETRY, e);
         }
+    }
+
+    private static byte[] content(BlockStore store, String path, int size) throws IOException {
+        byte[] content = new byte[size];
+        try (InputStream in = store.open(path, 0, size)) {
+            int read = 0;
+            int part = 0;
+            while (read < size && part >= 0) {
+                // In parts: a file channel keeps a native buffer of the largest read for each thread.
+                part = in.read(content, read, Math.min(size - read, MemoryBudget.SMALL_BYTES));
+                read += Math.max(0, part);
+            }
+            if (read != size) {
+                throw new BlockStoreException(
+                        BlockStoreException.Kind.TRANSIENT,
+                        path + ": the store said " + size + " bytes and gave " + read);
+            }
+        }
+        return content;
     }
 
     static SourceException failure(String path, BlockStoreException e, ErrorCode missing, ErrorCode other) {

@@ -79,8 +79,7 @@ public final class StagingDirectory {
      * else all of it goes.
      */
     public void prepare(Manifest manifest) throws IOException {
-        Optional<Manifest> present = findManifest();
-        if (present.isPresent() && present.get().equals(manifest)) {
+        if (isFor(manifest)) {
             dropWhatTheManifestDoesNotName(manifest);
             // A process that was killed may have left names that are not durable yet, and they count as verified now.
             syncNames();
@@ -97,10 +96,18 @@ public final class StagingDirectory {
         syncNames();
     }
 
+    /** Ignores the layers, which name no file of a load. */
+    private boolean isFor(Manifest manifest) throws IOException {
+        return findManifest()
+                .filter(present -> present.files().equals(manifest.files())
+                        && present.mergedRows().equals(manifest.mergedRows()))
+                .isPresent();
+    }
+
     /** The files of the manifest that are complete and checked. None if the directory is not that manifest's. */
     public List<SstFile> verified(Manifest manifest) throws IOException {
         List<SstFile> verified = new ArrayList<>();
-        if (!findManifest().equals(Optional.of(manifest))) {
+        if (!isFor(manifest)) {
             return verified;
         }
         for (SstFile file : manifest.files()) {

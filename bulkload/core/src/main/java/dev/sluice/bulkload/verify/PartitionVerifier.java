@@ -21,6 +21,9 @@ import java.util.zip.CRC32C;
  * it computes the block checksums of a single file, which takes less than a second for each gigabyte.
  */
 public final class PartitionVerifier {
+    /** The first and last keys of all files are kept together if the files are loaded behind. */
+    private static final long RANGE_BYTES_MAX = 64L << 20;
+
     private final FileSystem files;
     private final Turns turns;
 
@@ -41,6 +44,7 @@ public final class PartitionVerifier {
     public VerifyProgress verify(VerifyRequest request, StopSignal stop, Consumer<VerifyProgress> listener)
             throws SourceException, StoppedException {
         List<SstKeyRange> ranges = new ArrayList<>();
+        long rangeBytes = 0;
         int filesDone = 0;
         long bytesDone = 0;
         long rowsDone = 0;
@@ -65,7 +69,11 @@ public final class PartitionVerifier {
                     throw blame(e, file, path, stop);
                 }
                 rowsDone += result.rows();
-                result.range().ifPresent(ranges::add);
+                if (request.isForBehind() && result.range().isPresent()) {
+                    ranges.add(result.range().get());
+                    rangeBytes += result.range().get().keyBytes();
+                    requireShortRanges(file, rangeBytes);
+                }
             }
             filesDone++;
             bytesDone += file.size();
@@ -104,6 +112,15 @@ public final class PartitionVerifier {
                                     file.name().value(), new IOException("changed on this disk: " + fault));
                 }
             }
+        }
+    }
+
+    private static void requireShortRanges(SstFile file, long rangeBytes) throws SourceException {
+        if (rangeBytes > RANGE_BYTES_MAX) {
+            throw SourceException.damaged(
+                    file.name().value(),
+                    "the first and last keys of the partition's files exceed the limit of " + RANGE_BYTES_MAX
+                            + " bytes together: build the set with fewer files");
         }
     }
 

@@ -3,6 +3,7 @@ package dev.sluice.bulkload.verify;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.sst.SstContent;
+import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.bulkload.table.TableRows;
 import dev.sluice.bulkload.table.UnusualTableException;
 import dev.sluice.bulkload.work.StopSignal;
@@ -38,6 +39,14 @@ final class SstInspector {
     private static final int ROWS_BETWEEN_STOP_CHECKS = 4096;
     private static final long READ_AHEAD_BYTES = 2L * 1024 * 1024;
 
+    private static final int METADATA_BYTES_MAX = 1 << 20;
+
+    /** The longest key that a client can write. Keys are copied to the heap whole. */
+    private static final int KEY_BYTES_MAX = 32 << 20;
+
+    /** No reply can carry a longer value, and every read of the row would copy it to the heap. */
+    private static final int VALUE_BYTES_MAX = 64 << 20;
+
     private SstInspector() {}
 
     /** What was found: the range of keys if there are any, and the rows that were looked at. */
@@ -48,6 +57,7 @@ final class SstInspector {
         String name = file.name().value();
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
+            requireSmallMetadata(name, path);
             reader.open(path.toString());
             TableProperties properties = reader.getTableProperties();
             SstContent.of(properties).requireIngestible(name);
@@ -66,7 +76,7 @@ final class SstInspector {
                             : OptionalLong.empty();
                     count = own.isPresent()
                             ? own.getAsLong()
-                            : checkRows(rows, new RowChecker(name, request), stop, onRows);
+                            : checkRows(name, rows, new RowChecker(name, request), stop, onRows);
                     if (count != properties.getNumEntries()) {
                         throw SourceException.damaged(
                                 name,
@@ -81,6 +91,33 @@ final class SstInspector {
         } catch (IOException e) {
             throw SourceException.ofNode(name, e);
         }
+    }
+
+    private static void requireSmallMetadata(String name, Path path) throws SourceException, IOException {
+        try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {
+            if (TableMetadata.exceeds(file, METADATA_BYTES_MAX)) {
+                throw SourceException.damaged(
+                        name, "its table properties are larger than the limit of " + METADATA_BYTES_MAX + " bytes");
+            }
+        } catch (UnusualTableException e) {
+            LOG.debug("{}: its metadata is left to RocksDB: {}", path, e.getMessage());
+        }
+    }
+
+    private static int requireAtMost(String name, String what, int bytes, int bytesMax) throws SourceException {
+        // RocksDB returns a length of 2 GiB and more as a negative number.
+        if (bytes < 0 || bytes > bytesMax) {
+            throw SourceException.damaged(
+                    name,
+                    "has a " + what + " of " + Integer.toUnsignedString(bytes) + " bytes, above the limit of "
+                            + bytesMax + " bytes");
+        }
+        return bytes;
+    }
+
+    private static byte[] key(String name, SstFileReaderIterator rows) throws SourceException {
+        requireAtMost(name, "key", rows.key(ByteBuffer.allocate(1)), KEY_BYTES_MAX);
+        return rows.key();
     }
 
     /** The quick way, for files of our own writer. Empty if RocksDB has to read this one. */
@@ -110,16 +147,18 @@ final class SstInspector {
         }
     }
 
-    private static long checkRows(SstFileReaderIterator rows, RowChecker checker, StopSignal stop, LongConsumer onRows)
+    private static long checkRows(
+            String name, SstFileReaderIterator rows, RowChecker checker, StopSignal stop, LongConsumer onRows)
             throws SourceException, StoppedException, RocksDBException {
         ByteBuffer key = ByteBuffer.allocate(FIRST_KEY_BYTES);
         ByteBuffer header = ByteBuffer.allocate(StoredValue.HEADER_BYTES);
         for (rows.seekToFirst(); rows.isValid(); rows.next()) {
-            int keyLength = rows.key(key.clear());
+            int keyLength = requireAtMost(name, "key", rows.key(key.clear()), KEY_BYTES_MAX);
             if (keyLength > key.capacity()) {
                 key = ByteBuffer.wrap(rows.key());
             }
-            checker.check(key.array(), keyLength, header.array(), 0, rows.value(header.clear()));
+            int valueLength = requireAtMost(name, "value", rows.value(header.clear()), VALUE_BYTES_MAX);
+            checker.check(key.array(), keyLength, header.array(), 0, valueLength);
             if (checker.rows() % ROWS_BETWEEN_STOP_CHECKS == 0) {
                 stop.throwIfStopped();
                 onRows.accept(checker.rows());
@@ -129,15 +168,16 @@ final class SstInspector {
         return checker.rows();
     }
 
-    private static Optional<SstKeyRange> range(SstFile file, SstFileReaderIterator rows) throws RocksDBException {
+    private static Optional<SstKeyRange> range(SstFile file, SstFileReaderIterator rows)
+            throws RocksDBException, SourceException {
         rows.seekToFirst();
         if (!rows.isValid()) {
             rows.status();
             return Optional.empty();
         }
-        byte[] first = rows.key();
+        byte[] first = key(file.name().value(), rows);
         rows.seekToLast();
         rows.status();
-        return Optional.of(new SstKeyRange(file.name(), first, rows.key()));
+        return Optional.of(new SstKeyRange(file.name(), first, key(file.name().value(), rows)));
     }
 }

@@ -20,6 +20,10 @@ final class SstKeyRange {
         this.last = last;
     }
 
+    long keyBytes() {
+        return (long) first.length + last.length;
+    }
+
     /** Refuses files of which two have keys in the same range: an engine refuses them below existing data. */
     static void requireDisjoint(List<SstKeyRange> ranges) throws SourceException {
         List<SstKeyRange> sorted = new ArrayList<>(ranges);

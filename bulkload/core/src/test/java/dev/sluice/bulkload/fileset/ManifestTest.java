@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.common.ErrorCode;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -113,6 +115,25 @@ class ManifestTest {
     @ValueSource(strings = {"", "null", "1", "\u0000"})
     void whatIsNoObjectIsRefused(String json) {
         assertThatThrownBy(() -> parse(json)).isInstanceOf(SourceException.class);
+    }
+
+    @Test
+    void filesAreCountedWhileParsing() throws SourceException {
+        String most = IntStream.range(0, Manifest.FILES_MAX)
+                .mapToObj(i -> "{\"name\":\"" + i + "\",\"size\":0,\"md5\":\"\"}")
+                .collect(Collectors.joining(",", "{\"files\":[", ""));
+
+        assertThat(parse(most + "],\"file_total_size\":0}").files()).hasSize(Manifest.FILES_MAX);
+        // The input is cut off after the first entry too many, which the parser must not come to see.
+        assertThatThrownBy(() -> parse(most + ",{}"))
+                .hasMessageEndingWith("files: more than the limit of 100000 files for one partition");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"files\":[", "{\"layers\":[", "{\"unknown\":[", "{\"files\":[{\"unknown\":["})
+    void valuesAreCountedWhileParsing(String start) {
+        assertThatThrownBy(() -> parse(start + "[],".repeat(JsonTree.VALUES_MAX)))
+                .hasMessageEndingWith("has more than the limit of 250000 JSON values");
     }
 
     /** B.13: `../` in a manifest must not reach anything outside of the directory. */

@@ -30,7 +30,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.AbstractComparator;
+import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.ComparatorOptions;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
@@ -73,6 +76,47 @@ class PartitionVerifierTest {
         rows.put(StoredKey.of(new byte[1], new byte[1]), VALUE);
         write("1.sst", rows);
         assertThat(verify(0, 1).rows()).isEqualTo(4);
+    }
+
+    @Test
+    void aValueThatNoReplyCanCarryIsRefused() throws Exception {
+        rawWriter(
+                "1.sst",
+                new Options(),
+                writer -> writer.put(StoredKey.of(new byte[1], new byte[0]), new byte[65 << 20]));
+        assertThatThrownBy(() -> verify(0, 1))
+                .hasMessage("1.sst: has a value of 68157440 bytes, above the limit of 67108864 bytes");
+    }
+
+    @Test
+    void aKeyThatNoClientCanWriteIsRefused() throws Exception {
+        rawWriter("1.sst", new Options(), writer -> writer.put(new byte[33 << 20], VALUE));
+        assertThatThrownBy(() -> verify(0, 1))
+                .hasMessage("1.sst: has a key of 34603008 bytes, above the limit of 33554432 bytes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 5, 6, 7})
+    void largeTablePropertiesAreRefusedBeforeTheyAreLoaded(int formatVersion) throws Exception {
+        try (ComparatorOptions comparatorOptions = new ComparatorOptions();
+                AbstractComparator longName = new AbstractComparator(comparatorOptions) {
+                    @Override
+                    public String name() {
+                        return "x".repeat(2 << 20);
+                    }
+
+                    @Override
+                    public int compare(ByteBuffer a, ByteBuffer b) {
+                        return a.compareTo(b);
+                    }
+                }) {
+            Options options = new Options()
+                    .setComparator(longName)
+                    .setTableFormatConfig(new BlockBasedTableConfig().setFormatVersion(formatVersion));
+            rawWriter("1.sst", options, writer -> writer.put(new byte[3], VALUE));
+        }
+        assertThatThrownBy(() -> verify(0, 1))
+                .hasMessage("1.sst: its table properties are larger than the limit of 1048576 bytes");
     }
 
     @Test

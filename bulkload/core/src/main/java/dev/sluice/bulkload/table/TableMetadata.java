@@ -1,0 +1,73 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.UnusualTableException.require;
+
+import dev.sluice.common.file.FileSystem;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Measures the metadata of a block-based SST file of any writer, without loading it. Internal. */
+public final class TableMetadata {
+    private static final byte[] PROPERTIES = "rocksdb.properties".getBytes(StandardCharsets.US_ASCII);
+
+    /** From this version on the footer has only the length of the metaindex block, which directly precedes it. */
+    private static final int SHORT_FOOTER_VERSION = 6;
+
+    /** In such a footer: the checksum type, a second magic number and two checksums come first. */
+    private static final int METAINDEX_LENGTH_AT = 13;
+
+    private TableMetadata() {}
+
+    /**
+     * True if the properties block, or the metaindex block that locates it, is longer than {@code bytesMax}. RocksDB copies all
+     * properties to the Java heap.
+     */
+    public static boolean exceeds(FileSystem.File file, int bytesMax) throws IOException, UnusualTableException {
+        long footerAt = file.size() - TableFormat.FOOTER_BYTES;
+        ByteSource footer = read(file, footerAt, TableFormat.FOOTER_BYTES);
+        int magicAt = TableFormat.FOOTER_BYTES - Long.BYTES;
+        require(ByteSource.intAt(footer.array(), magicAt) == (int) TableFormat.MAGIC, "it is not block-based");
+        long offset;
+        long length;
+        if (ByteSource.intAt(footer.array(), magicAt - Integer.BYTES) >= SHORT_FOOTER_VERSION) {
+            length = Integer.toUnsignedLong(ByteSource.intAt(footer.array(), METAINDEX_LENGTH_AT));
+            offset = footerAt - TableFormat.TRAILER_BYTES - length;
+        } else {
+            footer.skip(1);
+            offset = footer.varint();
+            length = footer.varint();
+        }
+        requireInFile(file, offset, length);
+        if (length > bytesMax) {
+            return true;
+        }
+        BlockEntries blocks = new BlockEntries();
+        blocks.begin(read(file, offset, (int) length));
+        while (blocks.hasNext()) {
+            blocks.next();
+            if (Arrays.equals(blocks.key().array(), 0, blocks.key().length(), PROPERTIES, 0, PROPERTIES.length)) {
+                ByteSource place = new ByteSource(blocks.array(), blocks.valueOffset(), blocks.valueLength());
+                long propertiesAt = place.varint();
+                long propertiesBytes = place.varint();
+                requireInFile(file, propertiesAt, propertiesBytes);
+                return propertiesBytes > bytesMax;
+            }
+        }
+        return false;
+    }
+
+    private static ByteSource read(FileSystem.File file, long offset, int length)
+            throws IOException, UnusualTableException {
+        requireInFile(file, offset, length);
+        byte[] bytes = new byte[length];
+        require(file.read(ByteBuffer.wrap(bytes), offset) == length, "it has become shorter");
+        return new ByteSource(bytes, 0, length);
+    }
+
+    private static void requireInFile(FileSystem.File file, long offset, long length)
+            throws IOException, UnusualTableException {
+        require(offset >= 0 && length <= file.size() - offset, "a block lies outside of it");
+    }
+}
