@@ -40,8 +40,6 @@
         <exclusion><groupId>com.google.guava</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
-    <!-- What servers of format version 1 run with, beside what those of today do. -->
-    <dependency><groupId>org.apache.commons</groupId><artifactId>commons-configuration2</artifactId><version>2.15.1</version><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><version>${kerby.version}</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>

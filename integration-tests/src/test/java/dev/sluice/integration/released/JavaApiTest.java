@@ -12,6 +12,7 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,51 +23,76 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Programs that were written for an earlier release compile and link with the classes of today. */
+@Tag("long")
 final class JavaApiTest {
-    /** What programs are written against: the client with the messages that it returns, and file sets. */
-    private static final Predicate<String> IS_API = Pattern.compile(
+    /** Releases up to this format had no {@link ApiList}: every public type of the packages below was API. */
+    private static final int LAST_FORMAT_WITHOUT_LIST = 6;
+
+    private static final Predicate<String> IS_IN_API_PACKAGE = Pattern.compile(
                     "dev\\.sluice\\.(client|common|wire|wire\\.(admin|bulkload|data)|bulkload\\.(build|fileset|store|sst|work))\\.[^.]+")
             .asMatchPredicate();
 
-    /** By the name of the jar, a class in it. */
+    /** The modules that programs depend on, and a class of each. */
     private static final Map<String, Class<?>> MODULES = Map.of(
-            "client.jar", SluiceClient.class,
-            "common.jar", ErrorCode.class,
-            "thrift-idl.jar", Blob.class,
-            "bulkload-core.jar", FileSetBuilder.class);
+            "client", SluiceClient.class,
+            "common", ErrorCode.class,
+            "thrift-idl", Blob.class,
+            "bulkload-core", FileSetBuilder.class);
 
     @TempDir
     private Path directory;
 
-    @Test
-    void noClassOrMemberThatProgramsUseIsGone() throws Exception {
-        for (Path release : Releases.all()) {
-            for (Path jar : Releases.jars(release, directory.resolve("lib-" + release.getFileName()))) {
-                Class<?> member = MODULES.get(String.valueOf(jar.getFileName()));
-                if (member == null) {
-                    continue; // only servers and commands use it
-                }
-                List<JApiClass> classes = compare(jar, jarOf(member));
-                assertThat(classes).as("classes of %s", jar.getFileName()).isNotEmpty();
-                assertThat(classes.stream().flatMap(JavaApiTest::breaks).toList())
-                        .as("what programs of release %s miss", release.getFileName())
-                        .isEmpty();
-            }
+    @ParameterizedTest
+    @EnumSource
+    void noClassOrMemberThatProgramsUseIsGone(Release release) throws Exception {
+        List<Path> jars = release.jars();
+        ApiList api = ApiList.read();
+        for (Map.Entry<String, Class<?>> module : MODULES.entrySet()) {
+            Path released = jars.stream()
+                    .filter(jar -> jar.getFileName().toString().matches(module.getKey() + "-\\d.*"))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("no jar of " + module.getKey() + " in " + jars));
+            List<JApiClass> classes = compare(released, jarOf(module.getValue())).stream()
+                    .filter(JavaApiTest::wasPublic)
+                    .filter(each -> isApi(each.getFullyQualifiedName(), release, api))
+                    .toList();
+
+            assertThat(classes).as("classes of %s", module.getKey()).isNotEmpty();
+            assertThat(classes.stream().flatMap(JavaApiTest::breaks).toList())
+                    .as("what programs of release %s miss", release)
+                    .isEmpty();
+            assertThat(classes.stream().map(JApiClass::getFullyQualifiedName).filter(name -> isUnlisted(name, api)))
+                    .as("published by release %s, and missing in docs/java-api.txt", release)
+                    .isEmpty();
         }
+    }
+
+    private static boolean wasPublic(JApiClass each) {
+        return each.getOldClass()
+                .filter(old -> (old.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0)
+                .isPresent();
+    }
+
+    private static boolean isApi(String name, Release release, ApiList api) {
+        return api.contains(name) || (release.format() <= LAST_FORMAT_WITHOUT_LIST && IS_IN_API_PACKAGE.test(name));
+    }
+
+    /** A public type that is nested in a package-private one needs no line. */
+    private static boolean isUnlisted(String name, ApiList api) {
+        return !name.contains("$") && !api.contains(name);
     }
 
     private static List<JApiClass> compare(Path before, Path now) {
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
         return new JarArchiveComparator(options)
-                        .compare(new JApiCmpArchive(before.toFile(), "before"), new JApiCmpArchive(now.toFile(), "now"))
-                        .stream()
-                        .filter(each -> IS_API.test(each.getFullyQualifiedName()))
-                        .toList();
+                .compare(new JApiCmpArchive(before.toFile(), "before"), new JApiCmpArchive(now.toFile(), "now"));
     }
 
     private static Stream<String> breaks(JApiClass each) {

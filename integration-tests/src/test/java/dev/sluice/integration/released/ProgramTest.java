@@ -12,37 +12,36 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A program that was compiled with an earlier release runs against this cluster: with the classes that it was compiled with, as
  * an application that nobody touched, and with those of today.
  */
+@Tag("long")
 final class ProgramTest {
     private static final int PATIENCE_MS = 120_000;
 
     @TempDir
     private Path directory;
 
-    @Test
-    void programsOfAnEarlierReleaseRunWithItsClassesAndWithOurs() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void programsOfAnEarlierReleaseRunWithItsClassesAndWithOurs(Release release) throws Exception {
+        List<Path> libraries = release.jars();
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1);
         try (Onebox onebox = Onebox.start(layout);
                 SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
             Readiness.await(client, 1, PATIENCE_MS);
-            for (Path release : Releases.withProgram()) {
-                List<Path> libraries = Releases.librariesOf(release, directory.resolve("lib-" + release.getFileName()));
-                Path program = compile(release, libraries);
-                String meta = layout.metaServers().get(0).toString();
-                String name = "release" + release.getFileName();
-                run(program, libraries, meta, name + "_with_its_classes");
-                run(program, Releases.classPath(), meta, name + "_with_ours");
-                assertThat(client.admin().app(name + "_with_ours").getPartitionCount())
-                        .isEqualTo(2);
-            }
+            Path program = compile(Releases.ofFormat(release.format()), libraries);
+            String meta = layout.metaServers().get(0).toString();
+            run(program, libraries, meta, "with_its_classes");
+            run(program, Releases.classPath(), meta, "with_ours");
+            assertThat(client.admin().app("with_ours").getPartitionCount()).isEqualTo(2);
         }
     }
 
@@ -57,7 +56,7 @@ final class ProgramTest {
                         "-d",
                         classes.toString(),
                         "-cp",
-                        joined(libraries),
+                        Releases.joined(libraries),
                         release.resolve("Program.java").toString());
         assertThat(code).isZero();
         return classes;
@@ -72,7 +71,7 @@ final class ProgramTest {
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
                         "-cp",
-                        program + File.pathSeparator + joined(classPath),
+                        program + File.pathSeparator + Releases.joined(classPath),
                         "Program",
                         meta,
                         app,
@@ -88,9 +87,5 @@ final class ProgramTest {
         } finally {
             process.destroyForcibly();
         }
-    }
-
-    private static String joined(List<Path> classPath) {
-        return classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }
 }

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
@@ -38,20 +38,6 @@ final class Releases {
                 .toURI());
     }
 
-    /** Those that brought something to programs, which theirs uses. */
-    static List<Path> withProgram() throws IOException, URISyntaxException {
-        return all().stream()
-                .filter(release -> Files.exists(release.resolve("Program.java")))
-                .toList();
-    }
-
-    /** What a release runs with: its classes, unpacked into that directory, and the libraries of others that we use today. */
-    static List<Path> librariesOf(Path release, Path directory) throws IOException {
-        List<Path> paths = new ArrayList<>(jars(release, directory));
-        classPath().stream().filter(path -> !isOurs(path)).forEach(paths::add);
-        return paths;
-    }
-
     /** Of today. */
     static List<Path> classPath() {
         return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -59,18 +45,8 @@ final class Releases {
                 .toList();
     }
 
-    /** Of a module of ours: its classes before it is packed, or its jar. */
-    private static boolean isOurs(Path path) {
-        return path.toString().contains(File.separator + "target" + File.separator)
-                || path.toString().contains("dev" + File.separator + "sluice" + File.separator);
-    }
-
-    /** The classes of a release, a jar for each module, unpacked into that directory. */
-    static List<Path> jars(Path release, Path directory) throws IOException {
-        unpack(release.resolve("lib.tar.xz"), directory);
-        try (Stream<Path> jars = Files.list(directory.resolve("lib"))) {
-            return jars.sorted().toList();
-        }
+    static String joined(List<Path> classPath) {
+        return classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }
 
     /** With its hard links, by which a replica knows what it has ingested. */

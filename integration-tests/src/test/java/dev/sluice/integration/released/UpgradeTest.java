@@ -13,11 +13,13 @@ import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.client.AdminClient;
+import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Formats;
 import dev.sluice.dist.demo.ReplicaDigests;
@@ -25,31 +27,41 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.meta.Writer;
+import dev.sluice.integration.process.QuickStart;
+import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
-import java.io.File;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * S4.12: a cluster of the first release is upgraded one server after the other, as {@code docs/upgrading.md} says, with a writer and a
- * load under way; two servers go back for a while. Once the format is raised the first release is refused.
+ * S4.12: a rolling upgrade from each release, as {@code docs/upgrading.md} describes it, with a writer and a load in progress. Two
+ * servers are downgraded for a while, and the mixed cluster loads in every mode. Once the format is raised, the old release is refused.
  */
+@Tag("long")
 final class UpgradeTest {
     private static final int SERVERS = 3;
     private static final int PARTITIONS = 4;
     private static final String APP = "orders";
     private static final int ROWS = 20_000;
     private static final int VALUE_BYTES = 500;
+    private static final int SMALL_ROWS = 100;
+    /** So slow that the large load lasts until the limit is lifted. */
+    private static final String SLOW_BYTES_PER_SECOND = "20000";
+
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     /** As long as an operation may take that meets a restart. */
     private static final ClientOptions CLIENT =
@@ -59,29 +71,18 @@ final class UpgradeTest {
     private Path directory;
 
     private final String ours = System.getProperty("java.class.path");
-    private String old;
     private OneboxLayout layout;
     private OneboxProcesses processes;
     private SluiceClient client;
     private AdminClient admin;
 
     @BeforeEach
-    void startTheFirstRelease() throws Exception {
-        old = Releases.librariesOf(Releases.all().get(0), directory.resolve("old")).stream()
-                .map(Path::toString)
-                .collect(Collectors.joining(File.pathSeparator));
+    void prepare() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), SERVERS, SERVERS)
-                // So slow that the load lasts until a command lets it go.
-                .with(Map.of("replication.bulk_load_bytes_per_second_max", "100000"));
-        processes = OneboxProcesses.idle(layout, List.of("-XX:TieredStopAtLevel=1"));
+                .with(Map.of("replication.bulk_load_bytes_per_second_max", SLOW_BYTES_PER_SECOND));
+        processes = OneboxProcesses.idle(layout, QuickStart.JVM_OPTIONS);
         client = SluiceClient.connect(layout.metaServers(), CLIENT);
         admin = client.admin();
-        processes.useClasses(old);
-        for (int i = 0; i < SERVERS; i++) {
-            processes.startMetaServer(i);
-            processes.startReplicaServer(i);
-        }
-        Readiness.await(client, SERVERS, (int) PATIENCE.toMillis());
     }
 
     @AfterEach
@@ -90,11 +91,24 @@ final class UpgradeTest {
         processes.close();
     }
 
-    @Test
-    void nothingIsLostAndNoOperationFailsWhileServersOfTwoReleasesAreOneCluster() throws Exception {
-        int appId = admin.createApp(APP, PARTITIONS, SERVERS, Map.of(), false);
-        admin.awaitHealthy(APP, (int) PATIENCE.toMillis());
-        admin.startBulkLoad(buildFileSet(appId));
+    @ParameterizedTest
+    @EnumSource
+    void nothingIsLostAndNoOperationFailsWhileServersOfTwoReleasesAreOneCluster(Release release) throws Exception {
+        String old = Releases.joined(release.jars());
+        boolean hasImages = release.format() >= 3;
+        boolean raisesFormat = release.format() < Formats.NEWEST;
+        processes.useClasses(old);
+        for (int i = 0; i < SERVERS; i++) {
+            processes.startMetaServer(i);
+            processes.startReplicaServer(i);
+        }
+        Readiness.await(client, SERVERS, (int) PATIENCE.toMillis());
+        await().atMost(PATIENCE).until(this::writtenFormat, format -> format == release.format());
+        int appId = create(APP, Map.of());
+        admin.startBulkLoad(buildFileSet(APP, LoadMode.MERGE, ROWS));
+        if (hasImages) {
+            writeImage(layout.metaServers().get(0), 1);
+        }
         try (Writer writer = new Writer(client.table(APP))) {
             processes.useClasses(ours);
             for (int i = 0; i < SERVERS; i++) {
@@ -104,12 +118,28 @@ final class UpgradeTest {
             for (int i = 0; i < SERVERS; i++) {
                 restartReplicaServer(i);
             }
-            await().atMost(PATIENCE).until(this::format, format -> format.contains("raise_format"));
+            if (raisesFormat) {
+                await().atMost(PATIENCE).until(this::format, format -> format.contains("raise_format"));
+            }
 
             processes.useClasses(old);
             restartReplicaServer(0);
             restartMetaServer(0);
-            assertThat(format()).startsWith("1");
+            admin.controlBulkLoad(APP, BulkLoadControlType.BLC_PAUSE);
+            await().atMost(PATIENCE).until(() -> admin.queryBulkLoad(APP).status() == BulkLoadStatus.BLS_PAUSED);
+            throttle("0");
+            loadInEveryMode();
+            if (hasImages) {
+                // The leader accepts the image only if both releases compute the same digest of the state.
+                writeImage(layout.metaServers().get(0), 2);
+            }
+            if (release.format() >= 6) {
+                markAndCheckpoint();
+            }
+            assertThat(writtenFormat()).isEqualTo(release.format());
+            throttle(SLOW_BYTES_PER_SECOND);
+            admin.controlBulkLoad(APP, BulkLoadControlType.BLC_RESTART);
+
             processes.useClasses(ours);
             restartMetaServer(0);
             restartReplicaServer(0);
@@ -117,25 +147,100 @@ final class UpgradeTest {
 
             layout.metaServers().forEach(server -> command(server, "config.set", "raise_format", "true"));
             await().atMost(PATIENCE).until(this::format, String.valueOf(Formats.NEWEST)::equals);
-            layout.replicaServers().forEach(server -> command(server, "replica.bulk-load-bytes-per-second-max", "0"));
-            LoadStatus ended = await().atMost(PATIENCE)
-                    .ignoreException(ClientException.class)
-                    .until(() -> admin.queryBulkLoad(APP), LoadStatus::isEnded);
-            assertThat(ended.status()).as(ended.toString()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
+            throttle("0");
+            awaitSuccess(APP);
             writer.endAndReadBack();
-            ReplicaDigests digests = await().atMost(PATIENCE)
-                    .ignoreException(ClientException.class)
-                    .until(
-                            () -> ReplicaDigests.of(admin, layout.replicaServers(), appId, PARTITIONS),
-                            found -> found.faults(SERVERS).isEmpty());
-            assertThat(digests.rows()).isEqualTo(ROWS + writer.count());
+            assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(ROWS + writer.count());
         }
-        processes.useClasses(old);
-        processes.stopReplicaServer(0);
-        processes.startReplicaServer(0);
-        assertThat(processes.awaitReplicaServerEnd(0, PATIENCE)).isNotZero();
-        assertThat(Files.readString(layout.directory().resolve("replica-1.log")))
-                .contains("node.json: format version " + Formats.NEWEST);
+        if (raisesFormat) {
+            processes.useClasses(old);
+            processes.stopReplicaServer(0);
+            processes.startReplicaServer(0);
+            assertThat(processes.awaitReplicaServerEnd(0, PATIENCE)).isNotZero();
+            assertThat(Files.readString(layout.directory().resolve("replica-1.log")))
+                    .contains("node.json: format version " + Formats.NEWEST);
+        }
+    }
+
+    /** Every partition has members of both releases, and each release is primary of some. */
+    private void loadInEveryMode() throws Exception {
+        for (LoadMode mode : List.of(LoadMode.MERGE, LoadMode.REPLACE, LoadMode.BEHIND)) {
+            String app = mode.name().toLowerCase(Locale.ROOT);
+            int appId = create(app, mode == LoadMode.BEHIND ? Map.of("rocksdb.allow_ingest_behind", "true") : Map.of());
+            Table table = client.table(app);
+            table.put(bytes("load-0"), new byte[0], bytes("written")).join();
+            table.put(bytes("not loaded"), new byte[0], bytes("written")).join();
+
+            admin.startBulkLoad(buildFileSet(app, mode, SMALL_ROWS));
+            awaitSuccess(app);
+
+            assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(SMALL_ROWS + (mode == LoadMode.REPLACE ? 0 : 1));
+            assertThat(table.get(bytes("load-0"), new byte[0]).join().orElseThrow())
+                    .hasSize(mode == LoadMode.BEHIND ? "written".length() : VALUE_BYTES);
+        }
+    }
+
+    private void markAndCheckpoint() {
+        int appId = create("saved", Map.of());
+        Table table = client.table("saved");
+        table.put(bytes("key"), new byte[0], bytes("before")).join();
+        long epoch = client.epochs().mark(List.of("saved")).join();
+        table.put(bytes("key"), new byte[0], bytes("after")).join();
+        assertThat(table.atEpoch(epoch).get(bytes("key"), new byte[0]).join().orElseThrow())
+                .isEqualTo(bytes("before"));
+
+        admin.checkpoints().start("saved", directory.resolve("backups").toString());
+        assertThat(await().atMost(PATIENCE)
+                        .until(() -> admin.checkpoints().query("saved").orElseThrow(), CheckpointStatus::isEnded))
+                .returns("", CheckpointStatus::failure)
+                .returns(awaitEqualReplicas(appId).rows(), CheckpointStatus::rows);
+    }
+
+    /** Returns once every meta server has that many images. */
+    private void writeImage(HostPort author, int count) {
+        await().atMost(PATIENCE).ignoreException(ClientException.class).untilAsserted(() -> {
+            HostPort leader = HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", ""));
+            command(leader, "meta.checkpoint", author.toString());
+        });
+        for (int i = 1; i <= SERVERS; i++) {
+            Path images = layout.directory().resolve("meta-" + i + "/images");
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                try (Stream<Path> files = Files.list(images)) {
+                    assertThat(files.filter(
+                                    file -> file.getFileName().toString().matches("image-\\d+")))
+                            .hasSize(count);
+                }
+            });
+            assertThat(layout.directory().resolve("meta-" + i + ".log"))
+                    .content()
+                    .doesNotContain("has the digest");
+        }
+    }
+
+    private int create(String app, Map<String, String> envs) {
+        int appId = admin.createApp(app, PARTITIONS, SERVERS, envs, false);
+        admin.awaitHealthy(app, (int) PATIENCE.toMillis());
+        return appId;
+    }
+
+    private void throttle(String bytesPerSecond) {
+        layout.replicaServers()
+                .forEach(server -> command(server, "replica.bulk-load-bytes-per-second-max", bytesPerSecond));
+    }
+
+    private void awaitSuccess(String app) {
+        LoadStatus ended = await().atMost(PATIENCE)
+                .ignoreException(ClientException.class)
+                .until(() -> admin.queryBulkLoad(app), LoadStatus::isEnded);
+        assertThat(ended.status()).as(ended.toString()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
+    }
+
+    private ReplicaDigests awaitEqualReplicas(int appId) {
+        return await().atMost(PATIENCE)
+                .ignoreException(ClientException.class)
+                .until(
+                        () -> ReplicaDigests.of(admin, layout.replicaServers(), appId, PARTITIONS),
+                        found -> found.faults(SERVERS).isEmpty());
     }
 
     private void restartMetaServer(int index) throws Exception {
@@ -171,24 +276,38 @@ final class UpgradeTest {
         return admin.clusterInfo().getOrDefault("format", "1 of the first release");
     }
 
+    private int writtenFormat() {
+        return Integer.parseInt(format().replaceFirst("\\D.*", ""));
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
     /** Rows that do not compress. */
-    private LoadSource buildFileSet(int appId) throws Exception {
+    private LoadSource buildFileSet(String app, LoadMode mode, int rows) throws Exception {
+        int appId = admin.app(app).getAppId();
         Path root = directory.resolve("store");
-        FileSetLocation location = new FileSetLocation(root.toString(), "here", APP);
+        FileSetLocation location = new FileSetLocation(root.toString(), "here", app);
         BuildOptions options = BuildOptions.of(
-                new BulkLoadInfo(appId, APP, PARTITIONS), directory.resolve("build"), System.currentTimeMillis());
+                new BulkLoadInfo(appId, app, PARTITIONS), directory.resolve("build"), System.currentTimeMillis());
         new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options)
-                .build(new GeneratedRows(), new StopSignal(), progress -> {});
-        return LoadSource.merge(APP, "here", OneboxLayout.PROVIDER, root.toString());
+                .build(new GeneratedRows(rows), new StopSignal(), progress -> {});
+        return new LoadSource(app, "here", OneboxLayout.PROVIDER, root.toString(), mode);
     }
 
     private static final class GeneratedRows implements RowSource {
         private final Random random = new Random(1);
+        private final int rows;
         private int row;
+
+        GeneratedRows(int rows) {
+            this.rows = rows;
+        }
 
         @Override
         public @Nullable Row next() {
-            if (row == ROWS) {
+            if (row == rows) {
                 return null;
             }
             byte[] value = new byte[VALUE_BYTES];

@@ -1,0 +1,64 @@
+package dev.sluice.integration.released;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The published releases, whose code is built from their commits on first use and cached by {@code released/build}. */
+enum Release {
+    B53E901("b53e90177ccb030fe410cd55f1370f6ac6ac5bb3", 1),
+    F98A38C5("f98a38c5ac70b24d320aa69484de74fde1703922", 6);
+
+    private static final int EXIT_NO_HISTORY = 3;
+    private static final long BUILD_MINUTES_MAX = 20;
+
+    private final String commit;
+    private final int format;
+
+    Release(String commit, int format) {
+        this.commit = commit;
+        this.format = format;
+    }
+
+    /** The newest format version that the release reads. */
+    int format() {
+        return format;
+    }
+
+    /**
+     * The jars of the release and of the libraries that it was released with. In a checkout without Git history the calling test is
+     * skipped, except in CI, where it fails.
+     */
+    List<Path> jars() throws IOException, InterruptedException {
+        Path errors = Files.createTempFile("sluice-release", ".log");
+        ProcessBuilder command = new ProcessBuilder("released/build", commit).redirectError(errors.toFile());
+        command.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        Process build = command.start();
+        try {
+            boolean hasEnded = build.waitFor(BUILD_MINUTES_MAX, TimeUnit.MINUTES);
+            String message = "cannot build release " + commit + ": " + Files.readString(errors);
+            assertThat(hasEnded).as("timeout, %s", message).isTrue();
+            if (!"true".equals(System.getenv("CI"))) {
+                assumeFalse(build.exitValue() == EXIT_NO_HISTORY, message);
+            }
+            assertThat(build.exitValue()).as("%s", message).isZero();
+            Path directory = Path.of(new String(build.getInputStream().readAllBytes(), UTF_8).strip());
+            try (Stream<Path> files = Files.list(directory)) {
+                return files.filter(file -> file.toString().endsWith(".jar"))
+                        .sorted()
+                        .toList();
+            }
+        } finally {
+            build.descendants().forEach(ProcessHandle::destroyForcibly);
+            build.destroyForcibly();
+            Files.delete(errors);
+        }
+    }
+}
