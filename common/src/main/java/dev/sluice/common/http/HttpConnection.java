@@ -1,8 +1,10 @@
 package dev.sluice.common.http;
 
+import dev.sluice.common.memory.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -38,12 +40,10 @@ import org.slf4j.LoggerFactory;
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
-    /** Further requests are not read before these are answered. */
-    private static final int WAITING_MAX = 16;
-
     private final HttpRoutes routes;
     private final Executor executor;
     private final HttpLimits limits;
+    private final MemoryBudget answers;
     private final boolean tooMany;
     private final BiPredicate<Channel, HttpQuery> admits;
     private @Nullable ScheduledFuture<?> deadline;
@@ -72,12 +72,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             HttpRoutes routes,
             Executor executor,
             HttpLimits limits,
+            MemoryBudget answers,
             boolean tooMany,
             BiPredicate<Channel, HttpQuery> admits) {
         this.admits = admits;
         this.routes = routes;
         this.executor = executor;
         this.limits = limits;
+        this.answers = answers;
         this.tooMany = tooMany;
     }
 
@@ -108,7 +110,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         waiting.add(read(request));
         if (!answering) {
             answerNext(ctx);
-        } else if (waiting.size() >= WAITING_MAX) {
+        } else {
+            // No further request is read until those that have arrived are answered.
             ctx.channel().config().setAutoRead(false);
         }
     }
@@ -172,7 +175,21 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     private void write(ChannelHandlerContext ctx, HttpAnswer answer, boolean keep) {
-        ByteBuf body = ByteBufUtil.writeUtf8(ctx.alloc(), answer.body());
+        int bytes = ByteBufUtil.utf8Bytes(answer.body());
+        if (answers.tryReserve(bytes, 0)) {
+            send(ctx, answer, bytes, keep).addListener(written -> answers.release(bytes));
+        } else {
+            HttpAnswer refusal = HttpAnswer.failure(
+                    503,
+                    "an answer of " + bytes + " bytes would exceed the limit of " + answers.limit()
+                            + " bytes for all HTTP answers in progress; retry later, or give the server a larger heap");
+            send(ctx, refusal, ByteBufUtil.utf8Bytes(refusal.body()), keep);
+        }
+    }
+
+    private ChannelFuture send(ChannelHandlerContext ctx, HttpAnswer answer, int bytes, boolean keep) {
+        ByteBuf body = ctx.alloc().ioBuffer(bytes);
+        ByteBufUtil.reserveAndWriteUtf8(body, answer.body(), bytes);
         FullHttpResponse response =
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()), body);
         answer.headers().forEach(response.headers()::set);
@@ -183,7 +200,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (!keep) {
             response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         }
-        ctx.writeAndFlush(response).addListener(written -> {
+        return ctx.writeAndFlush(response).addListener(written -> {
             if (!keep || !written.isSuccess()) {
                 ctx.close();
                 return;

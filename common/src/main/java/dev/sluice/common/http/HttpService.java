@@ -1,5 +1,6 @@
 package dev.sluice.common.http;
 
+import dev.sluice.common.memory.MemoryBudget;
 import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.Denials;
 import dev.sluice.common.security.PeerName;
@@ -23,6 +24,7 @@ public final class HttpService implements Consumer<ChannelPipeline> {
     private final HttpLimits limits;
     private final AccessRules rules;
     private final Denials denials;
+    private final MemoryBudget answers;
     private final AtomicInteger connections = new AtomicInteger();
 
     /**
@@ -35,6 +37,18 @@ public final class HttpService implements Consumer<ChannelPipeline> {
 
     /** The same for those whom the rules let. */
     public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits, AccessRules rules, Denials denials) {
+        this(routes, executor, limits, rules, denials, MemoryBudget.ofHeap(8));
+    }
+
+    /** @param answers bounds the bodies that are not sent yet */
+    HttpService(
+            HttpRoutes routes,
+            Executor executor,
+            HttpLimits limits,
+            AccessRules rules,
+            Denials denials,
+            MemoryBudget answers) {
+        this.answers = answers;
         this.rules = rules;
         this.denials = denials;
         this.routes = routes;
@@ -51,7 +65,7 @@ public final class HttpService implements Consumer<ChannelPipeline> {
                 .setMaxInitialLineLength(limits.lineBytesMax())
                 .setMaxHeaderSize(limits.headerBytesMax())
                 .setMaxChunkSize(CHUNK_BYTES_MAX);
-        HttpConnection connection = new HttpConnection(routes, executor, limits, tooMany, this::admits);
+        HttpConnection connection = new HttpConnection(routes, executor, limits, answers, tooMany, this::admits);
         pipeline.addLast(connection.clock())
                 .addLast(new HttpServerCodec(config))
                 .addLast(new HttpObjectAggregator(limits.bodyBytesMax(), true))

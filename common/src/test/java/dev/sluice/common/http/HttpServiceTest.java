@@ -1,8 +1,10 @@
 package dev.sluice.common.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.memory.MemoryBudget;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Faces;
 import dev.sluice.common.rpc.NettyRpcClient;
@@ -13,6 +15,8 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.Denials;
 import dev.sluice.wire.admin.NegotiationRequest;
 import dev.sluice.wire.admin.NegotiationStatus;
 import java.io.IOException;
@@ -48,6 +52,7 @@ class HttpServiceTest {
     private final ExecutorService executor = Executors.newSingleThreadExecutor();
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<AutoCloseable> open = new ArrayList<>();
+    private final MemoryBudget answers = new MemoryBudget(1 << 20);
     private HostPort server;
 
     @BeforeEach
@@ -83,7 +88,9 @@ class HttpServiceTest {
                 handlers(),
                 null,
                 RpcLimits.DEFAULT,
-                new Faces(new HttpService(routes, threads, limits), code -> RpcMeter.NONE));
+                new Faces(
+                        new HttpService(routes, threads, limits, AccessRules.OFF, new Denials(), answers),
+                        code -> RpcMeter.NONE));
         open.add(started);
         return started.address();
     }
@@ -319,6 +326,18 @@ class HttpServiceTest {
             release.countDown();
         }
         assertThat(get("/hello").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void anAnswerIsRefusedWhileUnsentAnswersFillTheirMemory() throws Exception {
+        answers.charge(answers.limit());
+        HttpResponse<String> refused = get("/hello");
+        answers.release(answers.limit());
+
+        assertThat(refused.statusCode()).isEqualTo(503);
+        assertThat(refused.body()).contains("limit of 1048576 bytes");
+        assertThat(get("/hello").body()).isEqualTo("hello {}");
+        await().until(() -> answers.used() == 0);
     }
 
     @Test

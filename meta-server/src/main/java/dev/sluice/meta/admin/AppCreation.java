@@ -48,12 +48,22 @@ public final class AppCreation {
         }
         Optional<String> problem = findProblem(name, options);
         if (problem.isPresent()) {
-            LOG.info("App '{}' is not created: {}", name, problem.get());
+            LOG.info("App '{}' is not created: {}", AppNames.isAllowed(name) ? name : "…", problem.get());
             return Decision.reply(refuse(ErrorCode.ERR_INVALID_PARAMETERS).setHintMessage(problem.get()));
         }
         Optional<App> existing = state.findApp(name);
         if (existing.isPresent()) {
             return Decision.reply(answerForExisting(existing.get(), options));
+        }
+        Optional<String> full = StateLimits.findProblemOfNewApp(
+                state,
+                options.getPartitionCount(),
+                options.getReplicaCount(),
+                options.getEnvs(),
+                Runtime.getRuntime().maxMemory());
+        if (full.isPresent()) {
+            LOG.info("App '{}' is not created: {}", name, full.get());
+            return Decision.reply(refuse(ErrorCode.ERR_INVALID_PARAMETERS).setHintMessage(full.get()));
         }
         int id = state.lastAppId() + 1;
         return Decision.record(

@@ -60,6 +60,12 @@ final class EnvCommands {
         }
         return onApp(state, request, app -> {
             envs.entrySet().removeIf(env -> env.getValue().equals(app.envs().get(env.getKey())));
+            SortedMap<String, String> after = new TreeMap<>(app.envs());
+            after.putAll(envs);
+            Optional<String> full = StateLimits.findProblemOfEnvs(state, app, after);
+            if (full.isPresent()) {
+                return invalid(full.get());
+            }
             return envs.isEmpty()
                     ? Decision.reply(refuse(ErrorCode.ERR_OK))
                     : Decision.record(refuse(ErrorCode.ERR_OK), new AppEnvsChanged(app.id(), envs, List.of()));

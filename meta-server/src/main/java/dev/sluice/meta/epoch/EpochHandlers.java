@@ -188,7 +188,7 @@ public final class EpochHandlers {
     }
 
     private static List<String> names(@Nullable List<String> names) {
-        return Objects.requireNonNullElse(names, List.of());
+        return names == null ? List.of() : names.stream().distinct().toList();
     }
 
     private static Set<Integer> ids(MetaState state, List<String> names) {

@@ -39,6 +39,7 @@ import java.util.stream.IntStream;
 final class Policies {
     private static final int DAY_MINUTES = 1440;
     private static final int ENTRIES_MAX = 1_000;
+    private static final int NAME_LENGTH_MAX = 255;
 
     private Policies() {}
 
@@ -75,6 +76,10 @@ final class Policies {
         String name = request.getPolicyName();
         if (name.isBlank()) {
             return refused("a policy needs a name");
+        }
+        if (name.length() > NAME_LENGTH_MAX) {
+            return refused(
+                    "the policy name has " + name.length() + " characters, above the limit of " + NAME_LENGTH_MAX);
         }
         if (all(state).containsKey(name)) {
             return refused("there is a policy '" + name + "' already");

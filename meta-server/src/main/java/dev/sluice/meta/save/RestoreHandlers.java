@@ -16,6 +16,7 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.admin.StateLimits;
 import dev.sluice.meta.epoch.EpochEnvs;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
@@ -163,6 +164,10 @@ public final class RestoreHandlers {
                 .filter(app -> app.partitionCount() == found.info.partitionCount())
                 .orElse(null);
         if (failed != null) {
+            Optional<String> full = StateLimits.findProblemOfEnvs(state, failed, envs(found.info));
+            if (full.isPresent()) {
+                return Decision.reply(refused(ErrorCode.ERR_INVALID_PARAMETERS, full.get()));
+            }
             return Decision.record(
                     refused(ErrorCode.ERR_OK, "").setAppid(failed.id()),
                     envsOf(failed, found.info),

@@ -1,0 +1,69 @@
+package dev.sluice.meta.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.wire.admin.AppEnvOperation;
+import dev.sluice.wire.admin.CreateAppOptions;
+import dev.sluice.wire.admin.CreateAppRequest;
+import dev.sluice.wire.admin.CreateAppResponse;
+import dev.sluice.wire.admin.UpdateAppEnvRequest;
+import dev.sluice.wire.admin.UpdateAppEnvResponse;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Admin requests cannot grow the meta state without bound. */
+class StateLimitsTest {
+    private static final String INFO = "business.info";
+    private static final String LONG = "x".repeat(60_000);
+
+    private final AdminFixture meta = AdminFixture.leading();
+
+    @Test
+    void envsCountOncePerReplicaOfAServerAndAcrossApps() {
+        assertThat(Wire.error(create("first", 300, Map.of(INFO, LONG)).getErr()))
+                .isEqualTo(ErrorCode.ERR_OK);
+
+        CreateAppResponse refused = create("second", 300, Map.of(INFO, LONG));
+
+        assertThat(Wire.error(refused.getErr())).isEqualTo(ErrorCode.ERR_INVALID_PARAMETERS);
+        assertThat(refused.getHintMessage()).contains("limit of 33554432 bytes");
+    }
+
+    @Test
+    void anEnvCanBeSetOnceAnotherHasShrunk() {
+        create("first", 300, Map.of(INFO, LONG));
+        create("second", 300, Map.of());
+
+        assertThat(set("second", LONG).getHintMessage()).contains("limit of 33554432 bytes");
+        assertThat(Wire.error(set("first", "short").getErr())).isEqualTo(ErrorCode.ERR_OK);
+        assertThat(Wire.error(set("second", LONG).getErr())).isEqualTo(ErrorCode.ERR_OK);
+    }
+
+    @Test
+    void thePartitionsOfAllAppsMustFitTheHeap() {
+        create("first", 300, Map.of());
+
+        assertThat(StateLimits.findProblemOfNewApp(meta.leader.state(), 196, 3, Map.of(), 1 << 20))
+                .isEmpty();
+        assertThat(StateLimits.findProblemOfNewApp(meta.leader.state(), 197, 3, Map.of(), 1 << 20))
+                .hasValueSatisfying(problem -> assertThat(problem).contains("497 partitions", "limit of 496"));
+    }
+
+    private CreateAppResponse create(String name, int partitions, Map<String, String> envs) {
+        return meta.call(
+                AdminRpcs.CREATE_APP,
+                new CreateAppRequest(name, new CreateAppOptions(partitions, 3, false, "pegasus", true, envs)));
+    }
+
+    private UpdateAppEnvResponse set(String app, String info) {
+        return meta.call(
+                AdminRpcs.UPDATE_APP_ENV,
+                new UpdateAppEnvRequest(app, AppEnvOperation.APP_ENV_OP_SET)
+                        .setKeys(List.of(INFO))
+                        .setValues(List.of(info)));
+    }
+}
