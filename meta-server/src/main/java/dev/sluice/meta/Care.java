@@ -6,6 +6,7 @@ import dev.sluice.meta.admin.PartitionCare;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.node.AwaitedNodes;
 import dev.sluice.meta.node.Freeze;
 import dev.sluice.meta.node.Keeper;
 import dev.sluice.meta.node.NodeRegistry;
@@ -20,7 +21,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What operators see of partitions, and may do. */
-record Care(NodeRegistry registry, Primaries primaries, Keeper keeper, Freeze freeze) implements PartitionCare {
+record Care(NodeRegistry registry, Primaries primaries, Keeper keeper, Freeze freeze, AwaitedNodes awaited)
+        implements PartitionCare {
     @Override
     public ClusterView view(MetaState state) {
         return registry.view(state);
@@ -49,6 +51,16 @@ record Care(NodeRegistry registry, Primaries primaries, Keeper keeper, Freeze fr
     @Override
     public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
         return primaries.whenServed(appId, waitMs);
+    }
+
+    @Override
+    public boolean awaitsNodes() {
+        return awaited.any();
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs) {
+        return awaited.whenNone(waitMs);
     }
 
     @Override

@@ -38,6 +38,7 @@ import dev.sluice.meta.load.LoadFaults;
 import dev.sluice.meta.load.LoadHandlers;
 import dev.sluice.meta.load.LoadOptions;
 import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.node.AwaitedNodes;
 import dev.sluice.meta.node.BalanceOptions;
 import dev.sluice.meta.node.ForgetCommand;
 import dev.sluice.meta.node.Freeze;
@@ -223,7 +224,10 @@ public record MetaWiring(
         owner.addListener(new LeaderLog(world.self()));
         RestartForecast restart = wireCheckpoints(config, world, others, handlers);
 
-        Care care = new Care(registry, primaries, keeper, freeze);
+        AwaitedNodes awaited = new AwaitedNodes(loop, registry, nodeOptions);
+        registry.addListener(awaited);
+        owner.addListener(awaited);
+        Care care = new Care(registry, primaries, keeper, freeze, awaited);
         faultPoints.registerCommand(world.commands(), "meta.fault-point");
         world.commands()
                 .register(
@@ -260,7 +264,7 @@ public record MetaWiring(
                         loadOptions,
                         new AppCreation(() -> liveNodes(registry), config, care)::create,
                         loadHandlers::percents)
-                .register(gate);
+                .register(gate, gate.delayedUntil(care::whenNodesRegistered));
         // A server that belongs to no cluster yet must get in: the hello of the stream itself is checked.
         handlers.onStream(
                 InternalRpcs.NODE_STREAM, RpcHandlers.Access.CLIENTS, (caller, stream) -> registry.accept(stream));

@@ -71,11 +71,6 @@ public final class AdminHandlers {
                         AdminRpcs.QUERY_CONFIG,
                         (state, request) -> RoutingQuery.answer(state, request, care.deadNodes(), care::isServing),
                         this::refuseRouting)
-                .serve(
-                        AdminRpcs.CREATE_APP,
-                        creation::create,
-                        AppCreation::refuse,
-                        (reply, waitMs) -> care.whenServed(reply.getAppid(), waitMs))
                 .write(AdminRpcs.DROP_APP, apps::drop, AppCommands::refuseDrop)
                 .serve(
                         AdminRpcs.RECALL_APP,
@@ -86,9 +81,15 @@ public final class AdminHandlers {
                 .write(AdminRpcs.UPDATE_APP_ENV, EnvCommands::update, EnvCommands::refuse)
                 .read(AdminRpcs.LIST_APPS, AppList::answer, AppList::refuse)
                 .read(AdminRpcs.GET_MAX_REPLICA_COUNT, ReplicaCounts::get, ReplicaCounts::refuseGet)
-                .write(AdminRpcs.SET_MAX_REPLICA_COUNT, replicaCounts::set, ReplicaCounts::refuseSet)
                 .read(AdminRpcs.GET_ATOMIC_IDEMPOTENT, AtomicIdempotence::get, AtomicIdempotence::refuseGet)
                 .write(AdminRpcs.SET_ATOMIC_IDEMPOTENT, idempotence::set, AtomicIdempotence::refuseSet);
+        gate.delayedUntil(care::whenNodesRegistered)
+                .serve(
+                        AdminRpcs.CREATE_APP,
+                        creation::create,
+                        AppCreation::refuse,
+                        (reply, waitMs) -> care.whenServed(reply.getAppid(), waitMs))
+                .write(AdminRpcs.SET_MAX_REPLICA_COUNT, replicaCounts::set, ReplicaCounts::refuseSet);
     }
 
     private void registerCluster(LeaderGate gate) {
@@ -102,8 +103,9 @@ public final class AdminHandlers {
         Proposals proposals = new Proposals(care);
         Diagnosis diagnosis = new Diagnosis(care);
         Recovery recovery = new Recovery(survey);
-        gate.act(AdminRpcs.PROPOSE_BALANCER, proposals::propose, proposals::begin, Proposals::refuse, false)
-                .write(AdminRpcs.DDD_DIAGNOSE, diagnosis::diagnose, Diagnosis::refuse)
+        gate.delayedUntil(care::whenNodesRegistered)
+                .act(AdminRpcs.PROPOSE_BALANCER, proposals::propose, proposals::begin, Proposals::refuse, false);
+        gate.write(AdminRpcs.DDD_DIAGNOSE, diagnosis::diagnose, Diagnosis::refuse)
                 .act(AdminRpcs.START_RECOVERY, recovery::start, Function.identity(), Recovery::refuse, true);
     }
 

@@ -41,6 +41,12 @@ public interface PartitionCare {
     /** Done when clients are served in the whole app, or after {@code waitMs}. */
     CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs);
 
+    /** True while a new leader gives its known nodes time to register: a node that is not alive now may be in a moment. */
+    boolean awaitsNodes();
+
+    /** Done when {@link #awaitsNodes} is false, or after {@code waitMs}; from any thread. */
+    CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs);
+
     /** Nodes that were not heard of for longer than any lease; from any thread. */
     Set<HostPort> deadNodes();
 }

@@ -19,7 +19,9 @@ import dev.sluice.wire.admin.ProposalAction;
 import dev.sluice.wire.admin.ProposeBalancerRequest;
 import dev.sluice.wire.admin.ProposeBalancerResponse;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +74,9 @@ final class Proposals {
             return refused(gpid, ErrorCode.ERR_STATE_FREEZED);
         }
         ClusterView view = care.view(state);
+        if (care.awaitsNodes() && !wanted.receivers().allMatch(view::isLive)) {
+            return refused(gpid, ErrorCode.ERR_SERVICE_NOT_ACTIVE);
+        }
         if (wanted.assigned() != null) {
             return assign(partition, wanted.assigned(), request.isForce(), view);
         }
@@ -153,6 +158,11 @@ final class Proposals {
                 case CT_ASSIGN_PRIMARY -> 4;
                 default -> -1;
             };
+        }
+
+        /** The nodes that get a replica or a role, and so must be alive. */
+        Stream<HostPort> receivers() {
+            return Stream.of(add, primary, assigned).filter(Objects::nonNull);
         }
 
         Optional<String> findProblem(Configuration now, ClusterView view) {

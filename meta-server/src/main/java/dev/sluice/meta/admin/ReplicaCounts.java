@@ -18,6 +18,7 @@ import java.util.Optional;
 /** How many replicas the partitions of an app should have. */
 final class ReplicaCounts {
     static final String FREEZED = "the meta function level is freezed or below";
+    static final String NODES_AWAITED = "the meta leader is new, and replica servers are still registering: try again";
 
     private final LiveNodes nodes;
     private final Config config;
@@ -40,6 +41,14 @@ final class ReplicaCounts {
         return count > alive
                 ? Optional.of("replica count " + count + ", but only " + alive + " nodes are alive")
                 : Optional.empty();
+    }
+
+    /** True if too few nodes are alive for an allowed count, but the leader is new and more may register. */
+    static boolean isTooEarly(int count, Config config, LiveNodes nodes, PartitionCare care) {
+        return care.awaitsNodes()
+                && count > nodes.aliveCount()
+                && count >= config.get(AdminOptions.MIN_ALLOWED_REPLICA_COUNT)
+                && count <= config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT);
     }
 
     static GetMaxReplicaCountResponse get(MetaState state, GetMaxReplicaCountRequest request) {
@@ -71,6 +80,11 @@ final class ReplicaCounts {
             return Decision.reply(refuseSet(ErrorCode.ERR_STATE_FREEZED)
                     .setOldMaxReplicaCount(old)
                     .setHintMessage(FREEZED));
+        }
+        if (isTooEarly(count, config, nodes, care)) {
+            return Decision.reply(refuseSet(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
+                    .setOldMaxReplicaCount(old)
+                    .setHintMessage(NODES_AWAITED));
         }
         Optional<String> problem = findProblem(count, config, nodes);
         if (problem.isPresent()) {

@@ -13,7 +13,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.apache.thrift.TBase;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,20 +35,45 @@ public final class LeaderGate {
     private static final long WAIT_MS_MIN = 700;
     private static final long WAIT_MS_MAX = 30_000;
 
+    /** A delay fits into what {@link #PATIENCE_PERCENT} leaves of the timeout. Replica servers reconnect within a second. */
+    private static final long DELAY_PERCENT = 25;
+
+    private static final long DELAY_MS_MAX = 2_500;
+
     private final MetaLeader leader;
     private final HostPort self;
     private final RpcHandlers handlers;
     private final boolean recovers;
+    private final @Nullable LongFunction<CompletableFuture<?>> delay;
 
     /** A request, and the connection that it came by. */
     private record Asked(HostPort remote, Object request) {}
 
     /** @param recovers without a cluster yet, this server waits to be told to recover one */
     public LeaderGate(MetaLeader leader, HostPort self, RpcHandlers handlers, boolean recovers) {
+        this(leader, self, handlers, recovers, null);
+    }
+
+    private LeaderGate(
+            MetaLeader leader,
+            HostPort self,
+            RpcHandlers handlers,
+            boolean recovers,
+            @Nullable LongFunction<CompletableFuture<?>> delay) {
         this.leader = leader;
         this.self = self;
         this.handlers = handlers;
         this.recovers = recovers;
+        this.delay = delay;
+    }
+
+    /**
+     * A gate that holds each request back, for a part of the client's timeout at most.
+     *
+     * @param ready completes when requests can be decided, or after so many milliseconds
+     */
+    public LeaderGate delayedUntil(LongFunction<CompletableFuture<?>> ready) {
+        return new LeaderGate(leader, self, handlers, recovers, ready);
     }
 
     /**
@@ -56,7 +83,7 @@ public final class LeaderGate {
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate read(
             Rpc<Q, R> rpc, BiFunction<MetaState, Q, R> answer, Function<ErrorCode, R> refuse) {
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
             if (!error.isOk()) {
                 responder.reply(refuse.apply(error));
@@ -80,7 +107,7 @@ public final class LeaderGate {
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate look(
             Rpc<Q, R> rpc, BiFunction<MetaState, Q, R> answer, Function<ErrorCode, R> refuse) {
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
             if (error.isOk()) {
                 reply(orRefusal(leader.ask(state -> answer.apply(state, request)), refuse), responder);
@@ -98,7 +125,7 @@ public final class LeaderGate {
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate begin(
             Rpc<Q, R> rpc, Function<Q, CompletableFuture<R>> begin, Function<ErrorCode, R> refuse) {
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
             if (error.isOk()) {
                 LOG.info("{} from {}: {}", rpc, caller.remote(), shown(request));
@@ -128,7 +155,7 @@ public final class LeaderGate {
             Function<ErrorCode, R> refuse,
             BiFunction<R, Long, CompletableFuture<?>> served) {
         Map<Asked, CompletableFuture<R>> unanswered = new ConcurrentHashMap<>();
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
             if (!error.isOk()) {
                 responder.reply(refuse.apply(error));
@@ -179,7 +206,7 @@ public final class LeaderGate {
             Function<D, CompletableFuture<R>> act,
             Function<ErrorCode, R> refuse,
             boolean foundsCluster) {
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
             boolean mayFound = foundsCluster && isFounding(error);
             if (!error.isOk() && !mayFound) {
@@ -190,6 +217,27 @@ public final class LeaderGate {
             reply(submit(command.apply(request), act, refuse), responder);
         });
         return this;
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void register(
+            Rpc<Q, R> rpc, RpcHandlers.Handler<Q, R> handler) {
+        LongFunction<CompletableFuture<?>> ready = delay;
+        if (ready == null) {
+            handlers.on(rpc, Access.CLIENTS, handler);
+            return;
+        }
+        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+            long delayMs = header.timeoutMs() > 0
+                    ? Math.min(header.timeoutMs() * DELAY_PERCENT / 100, DELAY_MS_MAX)
+                    : DELAY_MS_MAX;
+            CompletableFuture<Void> unused = ready.apply(delayMs)
+                    .thenRun(() -> handler.handle(caller, header, request, responder))
+                    .exceptionally(failure -> {
+                        LOG.error("{} from {} cannot be answered: {}", rpc, caller.remote(), shown(request), failure);
+                        responder.fail(ErrorCode.ERR_UNKNOWN);
+                        return null;
+                    });
+        });
     }
 
     /** A request may be as long as its sender likes; the log has room for the beginning. */

@@ -85,10 +85,14 @@ public final class RestoreHandlers {
         this.progress = progress;
     }
 
-    /** Adds the handlers to a server's table. */
-    public void register(LeaderGate gate) {
-        gate.begin(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""))
-                .look(AdminRpcs.QUERY_RESTORE_STATUS, this::query, RestoreHandlers::notQueried);
+    /**
+     * Adds the handlers to a server's table.
+     *
+     * @param afterRegistration the gate for requests that count live nodes
+     */
+    public void register(LeaderGate gate, LeaderGate afterRegistration) {
+        afterRegistration.begin(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
+        gate.look(AdminRpcs.QUERY_RESTORE_STATUS, this::query, RestoreHandlers::notQueried);
     }
 
     private static CreateAppResponse refused(ErrorCode code, String hint) {

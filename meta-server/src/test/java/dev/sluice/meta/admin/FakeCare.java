@@ -27,6 +27,7 @@ final class FakeCare implements PartitionCare {
 
     CompletableFuture<@Nullable Void> served = CompletableFuture.completedFuture(null);
     boolean freezes;
+    boolean awaitsNodes;
     private final TreeMap<HostPort, NodeView> nodes = new TreeMap<>();
 
     FakeCare node(HostPort node, Standing standing) {
@@ -83,6 +84,16 @@ final class FakeCare implements PartitionCare {
     @Override
     public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
         return served;
+    }
+
+    @Override
+    public boolean awaitsNodes() {
+        return awaitsNodes;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs) {
+        return CompletableFuture.completedFuture(null);
     }
 
     @Override

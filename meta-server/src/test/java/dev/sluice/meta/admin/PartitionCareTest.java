@@ -99,6 +99,15 @@ class PartitionCareTest {
     }
 
     @Test
+    void aNewLeaderHasAProposalRepeatedUntilItsNodeHasRegistered() {
+        meta.care.node(n(5), Standing.SILENT).awaitsNodes = true;
+        assertThat(propose(P, "ADD_SECONDARY 5", false)).isEqualTo("ERR_SERVICE_NOT_ACTIVE");
+
+        meta.care.node(n(5), Standing.LIVE);
+        assertThat(propose(P, "ADD_SECONDARY 5", false)).isEqualTo("ERR_OK");
+    }
+
+    @Test
     void aSecondMoveOfAPartitionWaits() {
         assertThat(propose(P, "UPGRADE_TO_PRIMARY 2", false)).isEqualTo("ERR_OK");
         assertThat(propose(P, "UPGRADE_TO_PRIMARY 3", false)).isEqualTo("ERR_BUSY");

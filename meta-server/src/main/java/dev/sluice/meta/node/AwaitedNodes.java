@@ -1,0 +1,91 @@
+package dev.sluice.meta.node;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.MetaState;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The known replica servers that have not registered with a new leader yet. Until each has registered or has had the grace period
+ * to do so, the leader does not know how many are alive. Belongs to the leader's event loop, and must listen after the registry.
+ */
+public final class AwaitedNodes implements StateListener, ReportListener {
+    private final EventLoop loop;
+    private final NodeRegistry registry;
+    private final NodeOptions options;
+    private final Set<HostPort> awaited = new HashSet<>();
+    private final List<Waiter> waiting = new ArrayList<>();
+    private EventLoop.@Nullable Timer deadline;
+
+    private record Waiter(CompletableFuture<@Nullable Void> done) {}
+
+    public AwaitedNodes(EventLoop loop, NodeRegistry registry, NodeOptions options) {
+        this.loop = loop;
+        this.registry = registry;
+        this.options = options;
+    }
+
+    /** True while a server that does not count as alive may still register in time. */
+    public boolean any() {
+        return !awaited.isEmpty();
+    }
+
+    /** Completes on the event loop when no server is awaited, or after {@code waitMs}; from any thread. */
+    public CompletableFuture<@Nullable Void> whenNone(long waitMs) {
+        CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            if (awaited.isEmpty()) {
+                done.complete(null);
+                return;
+            }
+            Waiter waiter = new Waiter(done);
+            waiting.add(waiter);
+            loop.schedule(waitMs, () -> {
+                waiting.remove(waiter);
+                done.complete(null);
+            });
+        });
+        return done;
+    }
+
+    @Override
+    public void onLeading(long term, MetaState state) {
+        awaited.addAll(registry.standings().keySet());
+        // The registry declares a silent server dead after the same time.
+        deadline = loop.schedule(options.leaderLeaseMs() + options.graceMs(), this::stopWaiting);
+    }
+
+    @Override
+    public void onLeadershipLost() {
+        stopWaiting();
+    }
+
+    @Override
+    public void onStandingChanged(HostPort node) {
+        if (awaited.contains(node) && registry.standings().get(node) == Standing.LIVE) {
+            awaited.remove(node);
+            if (awaited.isEmpty()) {
+                stopWaiting();
+            }
+        }
+    }
+
+    private void stopWaiting() {
+        if (deadline != null) {
+            deadline.cancel();
+            deadline = null;
+        }
+        awaited.clear();
+        List<Waiter> released = List.copyOf(waiting);
+        waiting.clear();
+        // Not inside the registry's own update.
+        loop.execute(() -> released.forEach(waiter -> waiter.done.complete(null)));
+    }
+}
