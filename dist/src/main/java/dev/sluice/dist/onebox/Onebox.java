@@ -29,12 +29,7 @@ public final class Onebox implements AutoCloseable {
         Files.createDirectories(layout.directory());
         Onebox onebox = new Onebox(layout);
         try {
-            for (int i = 0; i < layout.metaServers().size(); i++) {
-                onebox.startMetaServer(i);
-            }
-            for (int i = 0; i < layout.replicaServers().size(); i++) {
-                onebox.startReplicaServer(i);
-            }
+            onebox.startStoppedServers();
             return onebox;
         } catch (IOException | RuntimeException e) {
             onebox.close();
@@ -63,6 +58,20 @@ public final class Onebox implements AutoCloseable {
         ReplicaServer server = new ReplicaServer(configOf(ReplicaOptions.schema(), layout.replicaOptions(index)));
         server.start();
         replicaServers.put(index, server);
+    }
+
+    /** Starts every server that does not run. */
+    public void startStoppedServers() throws IOException {
+        for (int i = 0; i < layout.metaServers().size(); i++) {
+            if (!metaServers.containsKey(i)) {
+                startMetaServer(i);
+            }
+        }
+        for (int i = 0; i < layout.replicaServers().size(); i++) {
+            if (!replicaServers.containsKey(i)) {
+                startReplicaServer(i);
+            }
+        }
     }
 
     /** Ends the meta server at that position; nothing happens if it does not run. */

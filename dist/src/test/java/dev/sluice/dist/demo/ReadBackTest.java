@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,11 @@ final class ReadBackTest {
         table = client.table("read_back");
         table.put(bytes("a"), bytes(""), bytes("last")).join();
         table.put(bytes("b"), bytes("s"), bytes("1")).join();
+    }
+
+    @BeforeEach
+    void awaitHealthyCluster() {
+        Readiness.await(client, 1, TIMEOUT_MS);
     }
 
     @AfterAll

@@ -14,6 +14,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.BalancerRequestType;
 import dev.sluice.wire.admin.NodeStatus;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +56,11 @@ class AsyncAdminTest {
         await().atMost(60, TimeUnit.SECONDS)
                 .ignoreExceptions()
                 .until(() -> ClientException.await(admin.listNodes()).containsValue(NodeStatus.NS_ALIVE));
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, client);
     }
 
     @AfterAll

@@ -7,6 +7,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -15,12 +16,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,21 +39,33 @@ class FollowerTest {
     private static Path directory;
 
     private static Onebox onebox;
-    private static HostPort leader;
-    private static HostPort follower;
+
+    private HostPort leader;
+    private HostPort follower;
 
     @BeforeAll
     static void start() throws IOException {
         onebox = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("cluster"), 3, 1));
+    }
+
+    /** The leader may have changed since the previous test. */
+    @BeforeEach
+    void findLeaderAndFollower() throws IOException {
+        SharedCluster.makeHealthy(onebox);
         List<HostPort> metas = onebox.layout().metaServers();
         leader = await().atMost(60, TimeUnit.SECONDS)
+                .pollDelay(Duration.ZERO)
                 .until(() -> metas.stream().filter(FollowerTest::leads).findFirst(), Optional::isPresent)
                 .orElseThrow();
         follower =
                 metas.stream().filter(meta -> !meta.equals(leader)).findFirst().orElseThrow();
         await().atMost(60, TimeUnit.SECONDS)
-                .until(() ->
-                        get("/meta/cluster").headers().firstValue("Location").isPresent());
+                .pollDelay(Duration.ZERO)
+                .until(() -> get("/meta/cluster")
+                        .headers()
+                        .firstValue("Location")
+                        .orElse("")
+                        .contains(leader.toString()));
     }
 
     @AfterAll
@@ -100,7 +115,7 @@ class FollowerTest {
         }
     }
 
-    private static HttpResponse<String> get(String target) throws Exception {
+    private HttpResponse<String> get(String target) throws Exception {
         return HttpClient.newHttpClient()
                 .send(
                         HttpRequest.newBuilder(URI.create("http://" + follower + target))

@@ -10,6 +10,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.wire.admin.NodeStatus;
 import java.io.IOException;
 import java.net.URI;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +60,11 @@ class HttpFacesTest {
                 .until(() -> client.admin().listNodes().containsValue(NodeStatus.NS_ALIVE));
         client.admin().createApp("orders", 2, 1, Map.of("default_ttl", "0"), true);
         client.admin().awaitHealthy("orders", 60_000);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, client);
     }
 
     @AfterAll

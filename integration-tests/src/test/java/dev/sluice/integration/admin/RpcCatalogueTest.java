@@ -12,6 +12,7 @@ import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.integration.admin.RawRpc.Answer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +59,11 @@ class RpcCatalogueTest {
                 .until(() -> RawRpc.call(meta, "RPC_CM_LIST_NODES", new Gpid(0, 0))
                         .filter(answer -> answer.first().equals("ERR_OK"))
                         .isPresent());
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox);
     }
 
     @AfterAll

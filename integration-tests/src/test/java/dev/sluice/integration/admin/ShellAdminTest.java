@@ -8,13 +8,16 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.shell.ShellCommand;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +49,11 @@ class ShellAdminTest {
         assertThat(shell("create shown -p 2 -r 1").code()).isZero();
         await().atMost(60, TimeUnit.SECONDS)
                 .until(() -> shell("query_replica_info -a shown").out().split("PRIMARY", -1).length - 1 == 2);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox);
     }
 
     @AfterAll

@@ -9,6 +9,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.integration.conformance.TableOfCases.Case;
 import dev.sluice.integration.conformance.TableOfCases.Line;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -78,6 +80,11 @@ class ConformanceTest {
 
     private AppPlace place(String app) {
         return Objects.requireNonNull(apps.get(app), app);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, client);
     }
 
     @AfterAll

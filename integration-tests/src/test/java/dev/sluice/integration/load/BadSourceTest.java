@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,11 @@ final class BadSourceTest {
         cluster = new LoadCluster(directory);
         cluster.create(APP, PARTITIONS);
         cluster.put(APP, LoadCluster.key(1), "own");
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        cluster.makeHealthy();
     }
 
     @AfterAll

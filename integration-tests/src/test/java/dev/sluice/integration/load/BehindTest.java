@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,11 @@ final class BehindTest {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = new LoadCluster(directory);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        cluster.makeHealthy();
     }
 
     @AfterAll

@@ -20,7 +20,6 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Formats;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
@@ -53,6 +52,7 @@ import org.apache.thrift.TBase;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,10 +78,11 @@ final class CheckpointTest {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = new LoadCluster(directory);
-        // A new cluster writes the first format version until it has heard of all servers.
-        await().atMost(30, TimeUnit.SECONDS)
-                .until(() -> Integer.toString(Formats.NEWEST)
-                        .equals(cluster.client().admin().clusterInfo().get("format")));
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        cluster.makeHealthy();
     }
 
     @AfterAll

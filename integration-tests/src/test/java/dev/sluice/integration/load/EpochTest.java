@@ -9,7 +9,6 @@ import dev.sluice.client.ScanOptions;
 import dev.sluice.client.Table;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -29,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -50,10 +50,11 @@ final class EpochTest {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = new LoadCluster(directory);
-        // A new cluster writes the first format version until it has heard of all servers.
-        await().atMost(30, TimeUnit.SECONDS)
-                .until(() -> Integer.toString(Formats.NEWEST)
-                        .equals(cluster.client().admin().clusterInfo().get("format")));
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        cluster.makeHealthy();
     }
 
     @AfterAll

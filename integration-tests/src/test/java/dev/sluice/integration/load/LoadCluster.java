@@ -27,6 +27,8 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -79,13 +81,12 @@ final class LoadCluster implements AutoCloseable {
                 .with(options);
         onebox = Onebox.start(layout);
         client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS);
-        await().atMost(30, TimeUnit.SECONDS).until(() -> {
-            try {
-                return client.admin().listNodes().size() == REPLICA_SERVERS;
-            } catch (ClientException e) {
-                return false;
-            }
-        });
+        Readiness.await(client, REPLICA_SERVERS, 60_000);
+    }
+
+    /** Call it before each test that shares this cluster; see {@link SharedCluster}. */
+    void makeHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, client);
     }
 
     SluiceClient client() {

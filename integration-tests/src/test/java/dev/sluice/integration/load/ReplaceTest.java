@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -43,6 +44,11 @@ final class ReplaceTest {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = new LoadCluster(directory);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        cluster.makeHealthy();
     }
 
     @AfterAll

@@ -21,6 +21,7 @@ import dev.sluice.common.security.TlsSettings;
 import dev.sluice.dist.doctor.DoctorCommand;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaServer;
 import dev.sluice.wire.admin.NodeStatus;
@@ -42,6 +43,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,6 +96,11 @@ class AccessTest {
                                 "replica_access_controller.writers", "ada",
                                 "replica_access_controller.administrators", "carl"));
         await().atMost(60, TimeUnit.SECONDS).until(() -> isDenied(() -> put("eve")));
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, as("root"));
     }
 
     @AfterAll
