@@ -5,6 +5,7 @@ import dev.sluice.benchmarks.control.ControlPlaneBenchmark;
 import dev.sluice.benchmarks.data.DataBenchmark;
 import dev.sluice.benchmarks.load.CheckpointBenchmark;
 import dev.sluice.benchmarks.load.LoadBenchmark;
+import dev.sluice.benchmarks.load.MonthBenchmark;
 import dev.sluice.benchmarks.load.VisibleBenchmark;
 import dev.sluice.benchmarks.meta.MetaBenchmark;
 import dev.sluice.benchmarks.tls.TlsBenchmark;
@@ -23,6 +24,7 @@ import picocli.CommandLine.Command;
             LoadBenchmark.class,
             VisibleBenchmark.class,
             CheckpointBenchmark.class,
+            MonthBenchmark.class,
             BuildBenchmark.class,
             ControlPlaneBenchmark.class,
             MetaBenchmark.class,

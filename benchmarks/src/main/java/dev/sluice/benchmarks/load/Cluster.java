@@ -14,20 +14,13 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 
 /** A fresh cluster for one case: a meta server and three replica servers in this process, gone with its data at the end. */
 final class Cluster implements AutoCloseable {
@@ -90,7 +83,11 @@ final class Cluster implements AutoCloseable {
 
     /** Makes an app that serves, and returns its id. */
     int createApp(String app, int partitions) {
-        int id = admin().createApp(app, partitions, REPLICAS, Map.of(), true);
+        return createApp(app, partitions, Map.of());
+    }
+
+    int createApp(String app, int partitions, Map<String, String> envs) {
+        int id = admin().createApp(app, partitions, REPLICAS, envs, true);
         admin().awaitHealthy(app, TIMEOUT_MS);
         return id;
     }
@@ -125,22 +122,11 @@ final class Cluster implements AutoCloseable {
 
     /** Bytes of all files of all replica servers, each counted once under however many names. */
     long bytesOnDisk() throws IOException {
-        Map<Object, Long> files = new HashMap<>();
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path path : all.toList()) {
-                try {
-                    BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class);
-                    if (found.isRegularFile()) {
-                        files.put(Objects.requireNonNullElse(found.fileKey(), path), found.size());
-                    }
-                } catch (NoSuchFileException e) {
-                    files.remove(path); // deleted since it was listed
-                }
-            }
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
-        return files.values().stream().mapToLong(Long::longValue).sum();
+        return diskUse().bytes();
+    }
+
+    DiskUse diskUse() throws IOException {
+        return DiskUse.of(directory);
     }
 
     @Override

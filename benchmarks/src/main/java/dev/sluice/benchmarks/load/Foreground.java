@@ -171,7 +171,7 @@ final class Foreground implements AutoCloseable {
             int row = chance.nextInt(acknowledged.length());
             tell(table.get(ownKey(row), NO_SORT_KEY), value -> isOfRow(row, value), done);
         } else {
-            long row = chance.nextLong(sets.get(0).rows());
+            long row = sets.get(0).first() + chance.nextLong(sets.get(0).rows());
             tell(
                     table.get(LoadRows.hashKey(row), LoadRows.sortKey()),
                     value -> sets.stream().anyMatch(set -> Arrays.equals(set.value(row), value.orElse(null))),

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rows how many
  * @param valueBytes of each value
+ * @param first the number of the first row
+ * @param ttlSeconds of each row; 0 for none
  */
-record LoadRows(long rows, int valueBytes, long seed) {
+record LoadRows(long rows, int valueBytes, long seed, long first, long ttlSeconds) {
     private static final String PREFIX = "row-";
     private static final int DIGITS = 12;
     private static final byte[] NO_SORT_KEY = {};
@@ -27,6 +29,11 @@ record LoadRows(long rows, int valueBytes, long seed) {
             throw new IllegalArgumentException(
                     rows + " rows of " + valueBytes + " bytes: expected at least one row and one byte");
         }
+    }
+
+    /** Rows from 0 on that never expire. */
+    LoadRows(long rows, int valueBytes, long seed) {
+        this(rows, valueBytes, seed, 0, 0);
     }
 
     /** So many rows that stored keys and values are as large as asked for; at least one. */
@@ -58,7 +65,7 @@ record LoadRows(long rows, int valueBytes, long seed) {
 
     /** The same keys with other values. */
     LoadRows withSeed(long otherSeed) {
-        return new LoadRows(rows, valueBytes, otherSeed);
+        return new LoadRows(rows, valueBytes, otherSeed, first, ttlSeconds);
     }
 
     /** All rows, as a file set is built of them. */
@@ -71,8 +78,8 @@ record LoadRows(long rows, int valueBytes, long seed) {
                 if (next == rows) {
                     return null;
                 }
-                long row = next++;
-                return new Row(hashKey(row), sortKey(), value(row), 0);
+                long row = first + next++;
+                return new Row(hashKey(row), sortKey(), value(row), ttlSeconds);
             }
 
             @Override

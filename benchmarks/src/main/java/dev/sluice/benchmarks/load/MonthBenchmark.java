@@ -1,0 +1,144 @@
+package dev.sluice.benchmarks.load;
+
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.dist.logging.Logging;
+import dev.sluice.shell.fileset.ByteSize;
+import dev.sluice.shell.fileset.StopOnExit;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code sluice benchmark month}. */
+@Command(
+        name = "month",
+        description = {
+            "Runs a month of daily loads under client traffic, and shows whether the cluster's resource use keeps growing.",
+            "",
+            "One cluster in this process has an app for each mode: merge, replace and behind. Each day, every app loads a"
+                    + " new set while clients read and write. The peaks of disk use, live heap, open files and SST count over"
+                    + " the last five days are compared with those of days 6 to 10. The exit code is 1 if a client read a"
+                    + " wrong value."
+        },
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        sortOptions = false)
+public final class MonthBenchmark implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Option(names = "--days", defaultValue = "30", paramLabel = "N", description = "Daily loads of each mode.")
+    private int days;
+
+    @Option(
+            names = "--day-seconds",
+            defaultValue = "7",
+            paramLabel = "S",
+            description =
+                    "Minimum length of a day. Servers keep replaced rows for 30 s, which should be less than five days.")
+    private int daySeconds;
+
+    @Option(
+            names = "--size",
+            defaultValue = "16MiB",
+            converter = ByteSize.Converter.class,
+            paramLabel = "BYTES",
+            description = "Size of each set, keys and values.")
+    private ByteSize size;
+
+    @Option(
+            names = "--value-bytes",
+            defaultValue = "1000",
+            paramLabel = "N",
+            description = "Size of each loaded value.")
+    private int valueBytes;
+
+    @Option(names = "--partitions", defaultValue = "4", paramLabel = "N", description = "Partitions of each app.")
+    private int partitions;
+
+    @Option(names = "--reads", defaultValue = "500", paramLabel = "N", description = "Reads per second of each app.")
+    private int readsPerSecond;
+
+    @Option(
+            names = "--writes",
+            defaultValue = "50",
+            paramLabel = "N",
+            description = "Writes of 100 bytes per second to each app.")
+    private int writesPerSecond;
+
+    @Option(
+            names = "--set",
+            paramLabel = "SECTION.NAME=VALUE",
+            description = "An option of the servers; may be repeated.",
+            showDefaultValue = Visibility.NEVER)
+    private Map<String, String> overrides = Map.of();
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Where a temporary directory for the cluster and the sets is created.",
+            defaultValue = "${sys:java.io.tmpdir}")
+    private Path parent;
+
+    @Override
+    public Integer call() throws Exception {
+        MonthRun.Plan plan = plan();
+        StopSignal stop = new StopSignal();
+        PrintWriter out = spec.commandLine().getOut();
+        Files.createDirectories(parent);
+        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
+        try (StopOnExit ignored = new StopOnExit(stop)) {
+            try {
+                Logging.toFile(directory.resolve("benchmark.log"));
+                MonthReport report = new MonthRun(plan, directory, stop).run(day -> {
+                    out.println(day.describe());
+                    out.flush();
+                });
+                out.println();
+                out.println(report.table());
+                report.targets().forEach(out::println);
+                return report.wrongReads() == 0 ? 0 : 1;
+            } finally {
+                new LocalFileSystem().deleteTree(directory);
+            }
+        } catch (StoppedException e) {
+            out.println("stopped; nothing is left in " + parent);
+            return 1;
+        } finally {
+            out.flush();
+        }
+    }
+
+    private MonthRun.Plan plan() {
+        requireAtLeast("--days", days, MonthReport.DAYS_MIN);
+        requireAtLeast("--day-seconds", daySeconds, 0);
+        requireAtLeast("--size", size.bytes(), 1);
+        requireAtLeast("--value-bytes", valueBytes, 1);
+        requireAtLeast("--partitions", partitions, 1);
+        requireAtLeast("--reads", readsPerSecond, 1);
+        requireAtLeast("--writes", writesPerSecond, 1);
+        return new MonthRun.Plan(
+                days,
+                daySeconds,
+                LoadRows.ofSize(size.bytes(), valueBytes, 0),
+                partitions,
+                new Foreground.Rates(readsPerSecond, writesPerSecond),
+                overrides);
+    }
+
+    private void requireAtLeast(String option, long value, long minimum) {
+        if (value < minimum) {
+            throw new ParameterException(
+                    spec.commandLine(), option + " is " + value + ", expected at least " + minimum);
+        }
+    }
+}

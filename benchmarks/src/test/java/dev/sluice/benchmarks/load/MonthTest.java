@@ -1,0 +1,82 @@
+package dev.sluice.benchmarks.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MonthTest {
+    private static final MonthDay.Disk STEADY = new MonthDay.Disk(1_000, 10);
+
+    @Test
+    void twoSmallDaysLoadEveryModeAndMeasureEveryResource(@TempDir Path directory) throws Exception {
+        LoadRows rows = new LoadRows(200, 1_000, 0);
+        MonthRun.Plan plan = new MonthRun.Plan(2, 0, rows, 1, new Foreground.Rates(100, 20), Map.of());
+        List<MonthDay> days = new ArrayList<>();
+
+        MonthReport report = new MonthRun(plan, directory, new StopSignal()).run(days::add);
+
+        assertThat(report.wrongReads()).isZero();
+        assertThat(days).hasSize(2).allSatisfy(day -> {
+            assertThat(day.liveHeapBytes()).isPositive();
+            assertThat(day.openFiles()).isPositive();
+            assertThat(day.apps()).containsOnlyKeys(MonthRun.MODES).allSatisfy((mode, app) -> {
+                assertThat(app.disk().bytes())
+                        .isGreaterThan(Cluster.REPLICAS * rows.rows() * rows.valueBytes())
+                        .isLessThan(day.disk().bytes());
+                assertThat(app.disk().sstFiles()).isGreaterThanOrEqualTo(Cluster.REPLICAS);
+                assertThat(app.loadSeconds()).isPositive();
+                assertThat(app.readP99Ms()).isPositive();
+            });
+        });
+    }
+
+    @Test
+    void growthMissesTheTargetOfItsOwnFigureOnly() {
+        assertThat(missed(day -> 100L * day))
+                .containsExactly("merge: disk use, MiB: 3.00 times the early peak, at most 1.2");
+    }
+
+    @Test
+    void onlyDaysSixToTenAndTheLastFiveCount() {
+        assertThat(missed(day -> day == 25 ? 900 : 100)).isEmpty();
+        assertThat(missed(day -> day == 26 ? 900 : 100)).hasSize(1);
+        assertThat(missed(day -> day == 6 || day == 30 ? 900 : 100)).isEmpty();
+        assertThat(missed(day -> day == 5 || day == 11 || day == 30 ? 900 : 100))
+                .hasSize(1);
+    }
+
+    /** The missed targets of 30 days in which only the disk use of the merge app varies. */
+    private static List<String> missed(IntToLongFunction mergeBytes) {
+        List<MonthDay> days = IntStream.rangeClosed(1, 30)
+                .mapToObj(day -> new MonthDay(
+                        day,
+                        1,
+                        STEADY,
+                        50,
+                        1_000,
+                        Map.of(
+                                LoadMode.MERGE, app(new MonthDay.Disk(mergeBytes.applyAsLong(day), 10)),
+                                LoadMode.REPLACE, app(STEADY),
+                                LoadMode.BEHIND, app(STEADY))))
+                .toList();
+        return new MonthReport(days)
+                .targets().stream()
+                        .filter(target -> !target.reached())
+                        .map(Target::what)
+                        .toList();
+    }
+
+    private static MonthDay.App app(MonthDay.Disk disk) {
+        return new MonthDay.App(disk, 1, 1, 0, 0);
+    }
+}
