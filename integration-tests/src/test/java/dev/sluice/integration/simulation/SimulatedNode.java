@@ -22,6 +22,7 @@ import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -190,6 +191,16 @@ final class SimulatedNode {
     void kill() {
         machine.kill();
         cluster.network().unbind(address);
+    }
+
+    /** The process ends, and the next one finds an empty disk. */
+    void loseDisk() {
+        kill();
+        try {
+            machine.disk().deleteTree(DATA.get(0).path());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     void losePower() {

@@ -3,13 +3,20 @@ package dev.sluice.meta.admin;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Recall;
+import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppRecord.AppDropped;
 import dev.sluice.meta.state.AppRecord.AppRecalled;
 import dev.sluice.meta.state.AppRecord.AppRenamed;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.DropAppOptions;
 import dev.sluice.wire.admin.DropAppRequest;
@@ -18,18 +25,27 @@ import dev.sluice.wire.admin.RecallAppRequest;
 import dev.sluice.wire.admin.RecallAppResponse;
 import dev.sluice.wire.admin.RenameAppRequest;
 import dev.sluice.wire.admin.RenameAppResponse;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Drops, recalls and renames apps. */
 final class AppCommands {
-    private final Config config;
+    /** This many configurations fit into one journal entry. */
+    private static final int CONFIGURATIONS_MAX = 5_000;
 
-    AppCommands(Config config) {
+    private final Config config;
+    private final ClusterClock clock;
+    private final PartitionCare care;
+
+    AppCommands(Config config, ClusterClock clock, PartitionCare care) {
         this.config = config;
+        this.clock = clock;
+        this.care = care;
     }
 
     Command<DropAppResponse> drop(DropAppRequest request) {
-        return (state, wallMs) -> decideDrop(state, wallMs / 1000, request.getAppName(), request.getOptions());
+        return (state, wallMs) -> decideDrop(state, request.getAppName(), request.getOptions());
     }
 
     static DropAppResponse refuseDrop(ErrorCode error) {
@@ -37,7 +53,7 @@ final class AppCommands {
     }
 
     Command<RecallAppResponse> recall(RecallAppRequest request) {
-        return (state, wallMs) -> decideRecall(state, wallMs / 1000, request.getAppId(), request.getNewAppName());
+        return (state, wallMs) -> decideRecall(state, request.getAppId(), request.getNewAppName());
     }
 
     static RecallAppResponse refuseRecall(ErrorCode error) {
@@ -52,12 +68,17 @@ final class AppCommands {
         return new RenameAppResponse().setErr(Wire.error(error)).setHintMessage("");
     }
 
-    private Decision<DropAppResponse> decideDrop(MetaState state, long nowSecond, String name, DropAppOptions options) {
+    private Decision<DropAppResponse> decideDrop(MetaState state, String name, DropAppOptions options) {
         Optional<App> app = state.findApp(name);
         if (app.isEmpty()) {
             return Decision.reply(
                     refuseDrop(options.isSuccessIfNotExist() ? ErrorCode.ERR_OK : ErrorCode.ERR_APP_NOT_EXIST));
         }
+        if (clock.awaitsHeartbeat()) {
+            // Clients retry. The retention period must not start at a time that only one clock vouches for.
+            return Decision.reply(refuseDrop(ErrorCode.ERR_SERVICE_NOT_ACTIVE));
+        }
+        long nowSecond = clock.laterMs() / 1000;
         long holdSeconds = options.getReserveSeconds() > 0
                 ? options.getReserveSeconds()
                 : config.get(AdminOptions.HOLD_SECONDS_FOR_DROPPED_APP);
@@ -66,8 +87,7 @@ final class AppCommands {
                 refuseDrop(ErrorCode.ERR_OK), new AppDropped(app.get().id(), nowSecond, expireSecond));
     }
 
-    private static Decision<RecallAppResponse> decideRecall(
-            MetaState state, long nowSecond, int appId, String wantedName) {
+    private Decision<RecallAppResponse> decideRecall(MetaState state, int appId, String wantedName) {
         Optional<App> found = state.findApp(appId);
         if (found.isEmpty()) {
             return Decision.reply(refuseRecall(ErrorCode.ERR_APP_NOT_EXIST));
@@ -76,7 +96,7 @@ final class AppCommands {
         if (app.isAvailable()) {
             return Decision.reply(refuseRecall(ErrorCode.ERR_APP_EXIST));
         }
-        if (app.expireSecond() <= nowSecond) {
+        if (app.hasExpired(clock.agreedMs())) {
             return Decision.reply(refuseRecall(ErrorCode.ERR_APP_NOT_EXIST));
         }
         String name = wantedName.isEmpty() ? app.name() : wantedName;
@@ -84,10 +104,42 @@ final class AppCommands {
         if (problem.isPresent()) {
             return Decision.reply(refuseRecall(ErrorCode.ERR_INVALID_PARAMETERS).setHintMessage(problem.get()));
         }
-        AppRecalled recalled = new AppRecalled(appId, name);
-        MetaState after = recalled.replayOn(state);
-        return Decision.record(
-                refuseRecall(ErrorCode.ERR_OK).setInfo(AppInfos.onWire(after, after.requireApp(appId))), recalled);
+        return recallFromBestCopies(state, new AppRecalled(appId, name));
+    }
+
+    /** Answers {@code ERR_SERVICE_NOT_ACTIVE}, which clients retry, while the recall needs a moment longer. */
+    private Decision<RecallAppResponse> recallFromBestCopies(MetaState state, AppRecalled recalled) {
+        ClusterView view = care.view(state);
+        List<Configuration> changed = new ArrayList<>();
+        for (Partition partition : state.partitionsOf(recalled.appId())) {
+            Recall.Outcome outcome = Recall.of(state, partition, view);
+            if (outcome instanceof Recall.Undecided undecided) {
+                return Decision.reply(refuseRecall(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
+                        .setHintMessage("waiting for " + undecided.server() + " to report its copy of partition "
+                                + partition.gpid() + ": try again"));
+            }
+            if (outcome instanceof Recall.Blocked blocked) {
+                return Decision.reply(refuseRecall(ErrorCode.ERR_INVALID_STATE)
+                        .setHintMessage("no running member has a copy of partition " + partition.gpid() + ", and "
+                                + blocked.server() + " may have the most complete one: start that server, or run"
+                                + " 'forget_node " + blocked.server() + "' if it is gone for good, and recall again"));
+            }
+            if (outcome instanceof Recall.Ready ready && !ready.configuration().equals(partition.configuration())) {
+                changed.add(ready.configuration());
+            }
+        }
+        if (changed.size() > CONFIGURATIONS_MAX) {
+            return Decision.record(
+                    refuseRecall(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
+                            .setHintMessage("the app's partitions are being reconfigured: try again"),
+                    new PartitionsConfigured(view.wallMs(), changed.subList(0, CONFIGURATIONS_MAX)));
+        }
+        List<MetaRecord> records = changed.isEmpty()
+                ? List.of(recalled)
+                : List.of(new PartitionsConfigured(view.wallMs(), changed), recalled);
+        MetaState after = state.replay(records);
+        AppInfo info = AppInfos.onWire(after, after.requireApp(recalled.appId()));
+        return new Decision<>(refuseRecall(ErrorCode.ERR_OK).setInfo(info), records);
     }
 
     private static Decision<RenameAppResponse> decideRename(MetaState state, String oldName, String newName) {

@@ -19,6 +19,9 @@ import java.util.Optional;
  * those that arrive, by what is on their disks, is taken as it is, and the others leave. An arriving node whose disk has
  * nothing of the partition leaves it to any member that may have something, even if that one is dead.
  *
+ * <p>A dropped app takes no writes and has no learners, so nothing would add a member back. Its members stay unless they have lost
+ * data, and {@link Recall} compares their copies later.
+ *
  * <p>A node is registered once nothing of this is open for it.
  */
 public final class Arrivals {
@@ -41,7 +44,10 @@ public final class Arrivals {
             if (suspects.isEmpty()) {
                 continue;
             }
-            Optional<Configuration> settled = settle(partition, suspects, view);
+            Optional<Configuration> settled =
+                    state.requireApp(partition.gpid().appId()).isAvailable()
+                            ? settle(partition, suspects, view)
+                            : Optional.of(settleDropped(partition, suspects, view));
             if (settled.isEmpty()) {
                 open.addAll(suspects);
             } else if (!settled.get().equals(partition.configuration())) {
@@ -80,6 +86,24 @@ public final class Arrivals {
         }
         boolean isAlone = now.isPrimary(best) && now.members().size() == 1;
         return Optional.of(isAlone ? now : now.next(best, List.of()));
+    }
+
+    /** Removes the arriving members that lack the replica, or lack mutations that another member has committed. */
+    private static Configuration settleDropped(Partition partition, List<HostPort> suspects, ClusterView view) {
+        Configuration now = partition.configuration();
+        long committed = now.members().stream()
+                .flatMap(node -> view.findReplica(node, partition.gpid()).stream())
+                .filter(replica -> !replica.isFailed())
+                .mapToLong(ReplicaView::lastCommittedDecree)
+                .max()
+                .orElse(0);
+        List<HostPort> kept = now.members().stream()
+                .filter(node -> !suspects.contains(node)
+                        || view.findReplica(node, partition.gpid())
+                                .filter(replica -> replica.lastPreparedDecree() >= committed)
+                                .isPresent())
+                .toList();
+        return kept.isEmpty() || kept.equals(now.members()) ? now : keeping(now, kept, kept, partition, view);
     }
 
     private static Configuration keeping(

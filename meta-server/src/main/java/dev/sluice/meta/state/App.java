@@ -1,6 +1,7 @@
 package dev.sluice.meta.state;
 
 import java.util.Collections;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -36,6 +37,11 @@ public record App(
 
     public boolean isAvailable() {
         return status == AppStatus.AVAILABLE;
+    }
+
+    /** True if the app is dropped and its retention period is over. Without an agreed time no app expires. */
+    public boolean hasExpired(OptionalLong agreedMs) {
+        return !isAvailable() && agreedMs.isPresent() && expireSecond <= agreedMs.getAsLong() / 1000;
     }
 
     App dropped(long atSecond, long untilSecond) {

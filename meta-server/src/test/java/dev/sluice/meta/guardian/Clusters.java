@@ -62,6 +62,10 @@ final class Clusters {
         return replica(number, new ReplicaView(new Ballot(ballot), role, 0, prepared, Map.of(), Set.of(), 0, 0, 0));
     }
 
+    Clusters onDisk(int number, long committed, long prepared) {
+        return replica(number, ReplicaView.onDisk(new Ballot(1), committed, prepared, false));
+    }
+
     Clusters primary(int number, long ballot, Set<HostPort> caughtUp, Set<HostPort> unreachable) {
         Map<HostPort, Long> signed = new HashMap<>();
         caughtUp.forEach(node -> signed.put(node, 0L));

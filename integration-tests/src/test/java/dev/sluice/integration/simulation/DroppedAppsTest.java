@@ -1,0 +1,89 @@
+package dev.sluice.integration.simulation;
+
+import dev.sluice.common.data.StoredValue;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A recalled app has all its rows, whatever happened to the servers while it was dropped. */
+@ExtendWith(QuietServers.class)
+final class DroppedAppsTest {
+    private static final long DAY_SECONDS = 86_400;
+
+    static LongStream fewSeeds() {
+        return LongStream.range(0, 4);
+    }
+
+    static LongStream manySeeds() {
+        return LongStream.range(0, Integer.getInteger("sluice.seeds", 40));
+    }
+
+    @ParameterizedTest
+    @MethodSource("fewSeeds")
+    void aRollingRestartThatEndsWithAReplacedDisk(long seed) {
+        Scenario scenario = droppedWithARow(seed);
+        List<SimulatedNode> nodes = scenario.cluster.nodes();
+
+        for (int i = 0; i < nodes.size(); i++) {
+            nodes.get(i).kill();
+            if (i == nodes.size() - 1) {
+                nodes.get(i).loseDisk();
+            }
+            scenario.start(nodes.get(i));
+        }
+        scenario.recall();
+
+        scenario.requireEverywhere("row");
+    }
+
+    /** Two servers may lose data, in any way. Every partition has a third member. */
+    @ParameterizedTest
+    @MethodSource("manySeeds")
+    void anyHistoryThatLeavesOneIntactCopy(long seed) {
+        Scenario scenario = droppedWithARow(seed);
+        Random random = new Random(seed);
+        List<SimulatedNode> nodes = new ArrayList<>(scenario.cluster.nodes());
+        Collections.shuffle(nodes, random);
+        List<SimulatedNode> unlucky = nodes.subList(0, 2);
+
+        for (int step = 0; step < 10; step++) {
+            SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
+            if (!node.machine().isAlive()) {
+                scenario.start(node);
+            } else if (random.nextInt(5) == 0) {
+                scenario.cluster.journals().depose();
+            } else if (!unlucky.contains(node)) {
+                node.kill();
+            } else if (node == unlucky.get(0) && random.nextBoolean()) {
+                node.losePower();
+            } else {
+                node.loseDisk();
+            }
+            scenario.run(random.nextInt(2_500));
+        }
+        // One unlucky server may return only after the recall.
+        for (SimulatedNode node : nodes) {
+            if (!node.machine().isAlive() && node != unlucky.get(1)) {
+                scenario.start(node);
+            }
+        }
+        scenario.recall();
+        if (!unlucky.get(1).machine().isAlive()) {
+            scenario.start(unlucky.get(1));
+        }
+
+        scenario.requireEverywhere("row");
+    }
+
+    private static Scenario droppedWithARow(long seed) {
+        Scenario scenario = new Scenario(seed);
+        scenario.put("row", StoredValue.NEVER);
+        scenario.drop(DAY_SECONDS);
+        return scenario;
+    }
+}

@@ -1,0 +1,124 @@
+package dev.sluice.integration.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.admin.DropAppOptions;
+import dev.sluice.wire.admin.DropAppRequest;
+import dev.sluice.wire.admin.RecallAppRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A simulated cluster with one app, which a test takes through a history step by step. */
+final class Scenario {
+    static final int APP_ID = 1;
+    private static final String APP = "orders";
+    private static final int PARTITIONS = 4;
+    private static final long PATIENCE_MS = 30_000;
+
+    final Cluster cluster;
+    private final Administrator administrator;
+
+    Scenario(long seed) {
+        cluster = new Cluster(seed, false, Sabotage.NONE);
+        administrator = new Administrator(cluster);
+        administrator.createApp(APP, PARTITIONS, Map.of());
+        awaitHealthy();
+    }
+
+    /** Writes the row into every partition, and returns as soon as it is acknowledged. */
+    void put(String key, int expiry) {
+        int[] acknowledged = {0};
+        for (Partition partition : cluster.state().partitionsOf(APP_ID)) {
+            RowChange row = new RowChange(key.getBytes(UTF_8), StoredValue.of(expiry, 0, key.getBytes(UTF_8)));
+            replica(Objects.requireNonNull(partition.primary()), partition.gpid())
+                    .write(List.of(row), (decree, error) -> acknowledged[0] += error.isOk() ? 1 : 0);
+        }
+        await("the writes", () -> acknowledged[0] == PARTITIONS);
+    }
+
+    /** Fails unless the app becomes healthy and every member has the row. */
+    void requireEverywhere(String key) {
+        awaitHealthy();
+        assertThat(cluster.state().findApp(APP)).isPresent();
+        for (Partition partition : cluster.state().partitionsOf(APP_ID)) {
+            for (HostPort member : partition.configuration().members()) {
+                assertThat(replica(member, partition.gpid()).engine().get(key.getBytes(UTF_8)))
+                        .as("row '%s' of %s on %s", key, partition.gpid(), member)
+                        .isNotNull();
+            }
+        }
+    }
+
+    void drop(long reserveSeconds) {
+        DropAppRequest request =
+                new DropAppRequest().setAppName(APP).setOptions(new DropAppOptions().setReserveSeconds(reserveSeconds));
+        assertThat(ask(heard -> administrator.ask(AdminRpcs.DROP_APP, request, reply -> reply.getErr(), heard)))
+                .isEqualTo("ERR_OK");
+    }
+
+    void recall() {
+        RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName("");
+        assertThat(ask(heard -> administrator.ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr(), heard)))
+                .isEqualTo("ERR_OK");
+    }
+
+    /** Repeats a request for as long as a client would. */
+    private String ask(Consumer<Consumer<String>> send) {
+        List<String> repeated = List.of("no leader", "ERR_SERVICE_NOT_ACTIVE", "ERR_FORWARD_TO_OTHERS");
+        String[] answer = {"no leader"};
+        await("a final answer", () -> {
+            if (repeated.contains(answer[0])) {
+                answer[0] = "";
+                send.accept(heard -> answer[0] = heard);
+            }
+            return !answer[0].isEmpty() && !repeated.contains(answer[0]);
+        });
+        return answer[0];
+    }
+
+    /** Starts a replica server that is down, and waits until it is registered. */
+    void start(SimulatedNode node) {
+        node.start();
+        await(node + " to register", () -> node.isRegistered(cluster.state()) && cluster.isInTouch(node));
+    }
+
+    SimulatedMeta leader() {
+        await("a meta leader", () -> cluster.leader() != null);
+        return Objects.requireNonNull(cluster.leader());
+    }
+
+    void awaitHealthy() {
+        await("a healthy cluster", () -> cluster.faults().isEmpty());
+    }
+
+    void run(long ms) {
+        // Time moves only to tasks, so there must be one at the end.
+        cluster.world().time().schedule(ms, () -> {});
+        cluster.world().runUntil(cluster.world().nowMs() + ms);
+    }
+
+    private void await(String what, BooleanSupplier done) {
+        long endMs = cluster.world().nowMs() + PATIENCE_MS;
+        while (!done.getAsBoolean()) {
+            if (cluster.world().nowMs() >= endMs) {
+                cluster.world().failed(new AssertionError("waited in vain for " + what + ": " + cluster.faults()));
+            }
+            run(10);
+        }
+    }
+
+    private Replica replica(HostPort node, Gpid gpid) {
+        return Objects.requireNonNull(cluster.node(node).find(gpid));
+    }
+}
