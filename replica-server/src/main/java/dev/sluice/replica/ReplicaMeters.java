@@ -6,6 +6,7 @@ import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.OpenFiles;
 import dev.sluice.replica.driver.Replicas;
 import dev.sluice.replica.load.NodeLoads;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.util.Locale;
@@ -17,6 +18,7 @@ final class ReplicaMeters {
     static void register(
             Metrics metrics,
             Replicas replicas,
+            AgreedClock clock,
             NodeLoads loads,
             NodeThrottle throttle,
             DataDirectories disks,
@@ -31,6 +33,14 @@ final class ReplicaMeters {
                 "log_unflushed_bytes",
                 "Bytes in the logs of this node's replicas that no flush has made durable yet: a restart replays them.",
                 disks::unflushedBytes);
+        metrics.gauge(
+                "clock_offset_ms",
+                "How far this server's wall clock is ahead of the meta leader's; negative if behind, 0 if unknown.",
+                () -> clock.offsetMs().orElse(0));
+        metrics.gauge(
+                "age_deletion_paused",
+                "1 while this server deletes nothing by age, because other servers do not confirm its wall clock.",
+                () -> clock.agreedMs().isPresent() ? 0 : 1);
         for (RoleName role : RoleName.values()) {
             metrics.gauge(
                     "replicas",

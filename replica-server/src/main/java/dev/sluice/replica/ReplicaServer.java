@@ -207,7 +207,7 @@ public final class ReplicaServer implements AutoCloseable {
         ExecutorService commandThreads = CommandThreads.start("replica-commands-" + address.port());
         opened.push(commandThreads::shutdownNow);
         Metrics metrics = closing(new Metrics());
-        ReplicaMeters.register(metrics, wired.replicas(), loads, throttle, disks, openFiles);
+        ReplicaMeters.register(metrics, wired.replicas(), wired.agreedClock(), loads, throttle, disks, openFiles);
         metrics.describeWith(new ReplicaFigures(wired.replicas(), disks, engines));
         Settings settings = new Settings(config);
         StandardCommands.register(commands, settings, metrics, clock);

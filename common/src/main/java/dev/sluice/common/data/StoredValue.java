@@ -48,9 +48,9 @@ public final class StoredValue {
         return ValueFormat.V1.userData(storedValue);
     }
 
-    /** The time of the clock of expiry. */
+    /** The time of the clock of expiry. It does not wrap around: a clock that was reset to 1970 expires nothing. */
     public static int expiryNow(long wallMs) {
-        return (int) (wallMs / 1000 - EXPIRY_EPOCH_UNIX_SECONDS);
+        return (int) Math.max(0, Math.min(wallMs / 1000 - EXPIRY_EPOCH_UNIX_SECONDS, 0xffff_ffffL));
     }
 
     /** True if a row with that expiry is no longer there. */

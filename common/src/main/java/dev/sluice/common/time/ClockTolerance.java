@@ -11,4 +11,9 @@ public final class ClockTolerance {
     public static boolean agree(long oneMs, long otherMs) {
         return Math.abs((double) oneMs - otherMs) <= MS;
     }
+
+    /** True if the timestamp cannot be from a clock that agrees with the current one: that clock was ahead. */
+    public static boolean isInFuture(long timestampMs, long nowMs) {
+        return timestampMs > nowMs && !agree(timestampMs, nowMs);
+    }
 }

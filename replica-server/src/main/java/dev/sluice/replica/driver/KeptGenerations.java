@@ -1,22 +1,26 @@
 package dev.sluice.replica.driver;
 
 import dev.sluice.common.Gpid;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.node.AgreedClock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Drops generations of a replica that are not current: those beyond the number that is kept, oldest first, and those that have
- * been kept long enough. The time counts from when this process first saw that they are not current, so that a restart keeps them
- * longer, never shorter. Belongs to the replica's event loop; the engine works on the maintenance pool.
+ * been kept long enough. The time counts on the {@link AgreedClock} from when this replica first saw that they are not current, and
+ * survives restarts. Belongs to the replica's event loop; the engine works on the maintenance pool.
  */
 final class KeptGenerations {
     private static final Logger LOG = LoggerFactory.getLogger(KeptGenerations.class);
@@ -31,58 +35,99 @@ final class KeptGenerations {
     private final EventLoop loop;
     private final Executor maintenance;
     private final ReplicaSettings.Retention settings;
-    private final Map<Long, Long> notCurrentSinceMs = new HashMap<>();
-    private long nextAtMs;
-    private boolean dropping;
+    private final AgreedClock clock;
+    private final UpkeepProgress progress;
+    /** A copy of the saved times; null until they are read. */
+    private @Nullable Map<Long, Long> replacedAtMs;
 
-    KeptGenerations(Gpid gpid, EventLoop loop, Executor maintenance, ReplicaSettings.Retention settings) {
+    private long nextAtMs;
+    private boolean working;
+
+    KeptGenerations(
+            Gpid gpid,
+            EventLoop loop,
+            AgreedClock clock,
+            Executor maintenance,
+            UpkeepProgress progress,
+            ReplicaSettings.Retention settings) {
         this.gpid = gpid;
         this.loop = loop;
+        this.clock = clock;
+        this.progress = progress;
         this.maintenance = maintenance;
         this.settings = settings;
     }
 
     /** @param envs of the app */
     void onTick(Engine engine, Map<String, String> envs) {
-        if (dropping || loop.nowMs() < nextAtMs) {
+        if (working || loop.nowMs() < nextAtMs) {
             return;
         }
         nextAtMs = loop.nowMs() + INTERVAL_MS;
-        List<Long> tooMany = tooMany(engine.generations(), envs);
-        if (tooMany.isEmpty()) {
+        Map<Long, Long> known = replacedAtMs;
+        if (known == null) {
+            work(() -> {});
             return;
         }
-        dropping = true;
-        maintenance.execute(() -> {
-            for (long id : tooMany) {
-                try {
-                    if (engine.dropGeneration(id)) {
-                        LOG.info(
-                                "{}: generation {} is dropped: enough newer ones are kept, or its time is over",
-                                gpid,
-                                id);
-                    }
-                } catch (EngineException e) {
-                    LOG.warn("{}: generation {} cannot be dropped; it is tried again", gpid, id, e);
-                }
-            }
-            loop.execute(() -> dropping = false);
-        });
-    }
-
-    private List<Long> tooMany(List<GenerationInfo> generations, Map<String, String> envs) {
-        List<Long> others = generations.stream()
+        List<Long> others = engine.generations().stream()
                 .filter(each -> !each.isCurrent())
                 .map(GenerationInfo::id)
                 .toList();
-        notCurrentSinceMs.keySet().retainAll(others);
+        OptionalLong agreedMs = clock.agreedMs();
+        Map<Long, Long> times = dated(others, known, agreedMs);
+        List<Long> tooMany = tooMany(others, times, agreedMs, envs);
+        if (!tooMany.isEmpty() || !times.equals(known)) {
+            work(() -> {
+                tooMany.forEach(id -> drop(engine, id));
+                progress.saveReplacedAtMs(times);
+            });
+        }
+    }
+
+    /** Runs the task on the maintenance pool, and then takes over the saved times. */
+    private void work(Runnable task) {
+        working = true;
+        maintenance.execute(() -> {
+            task.run();
+            Map<Long, Long> saved = progress.replacedAtMs();
+            loop.execute(() -> {
+                replacedAtMs = saved;
+                working = false;
+            });
+        });
+    }
+
+    private void drop(Engine engine, long id) {
+        try {
+            if (engine.dropGeneration(id)) {
+                LOG.info("{}: generation {} is dropped: enough newer ones are kept, or its time is over", gpid, id);
+            }
+        } catch (EngineException e) {
+            LOG.warn("{}: generation {} cannot be dropped; it is tried again", gpid, id, e);
+        }
+    }
+
+    /** Gives the current time to generations that have none, or one in the future; only while the clocks agree. */
+    private static Map<Long, Long> dated(List<Long> others, Map<Long, Long> known, OptionalLong agreedMs) {
+        Map<Long, Long> times = new HashMap<>(known);
+        times.keySet().retainAll(others);
+        agreedMs.ifPresent(nowMs -> {
+            times.values().removeIf(atMs -> ClockTolerance.isInFuture(atMs, nowMs));
+            others.forEach(id -> times.putIfAbsent(id, nowMs));
+        });
+        return times;
+    }
+
+    private List<Long> tooMany(
+            List<Long> others, Map<Long, Long> times, OptionalLong agreedMs, Map<String, String> envs) {
         long keptMs = number(envs, SECONDS_ENV, settings.keptMs() / 1000) * 1000;
         int beyond = others.size() - (int) Math.min(Integer.MAX_VALUE, number(envs, COUNT_ENV, settings.count()));
         List<Long> tooMany = new ArrayList<>();
         // By id, which grows from load to load.
         for (long id : others) {
-            long sinceMs = notCurrentSinceMs.computeIfAbsent(id, any -> loop.nowMs());
-            if (tooMany.size() < beyond || loop.nowMs() - sinceMs >= keptMs) {
+            Long sinceMs = times.get(id);
+            boolean isOld = sinceMs != null && agreedMs.isPresent() && agreedMs.getAsLong() - sinceMs >= keptMs;
+            if (tooMany.size() < beyond || isOld) {
                 tooMany.add(id);
             }
         }

@@ -84,6 +84,11 @@ final class ReplicaDirectory {
         return path.resolve("save");
     }
 
+    /** See {@link UpkeepProgress}. */
+    Path upkeep() {
+        return path.resolve("upkeep.json");
+    }
+
     void create(Identity identity) throws IOException {
         files.createDirectories(path);
         write(identity);

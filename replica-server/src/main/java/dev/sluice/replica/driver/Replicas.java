@@ -76,7 +76,13 @@ public final class Replicas {
         this.services = services;
         this.control = control;
         this.clusterId = clusterId;
-        this.garbage = new Garbage(services.files(), control, services.maintenance(), givenUpDelayMs, damagedDelayMs);
+        this.garbage = new Garbage(
+                services.files(),
+                services.agreedClock(),
+                control,
+                services.maintenance(),
+                givenUpDelayMs,
+                damagedDelayMs);
         this.opener = new ReplicaOpener(services, control, loops, listener);
         ReplicaCloser closer = new ReplicaCloser(services, control);
         this.newReplicas = new NewReplicas(

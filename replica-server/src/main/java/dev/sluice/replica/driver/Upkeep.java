@@ -3,6 +3,7 @@ package dev.sluice.replica.driver;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.compaction.ManualCompaction;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.save.PartitionSave;
@@ -44,10 +45,19 @@ final class Upkeep {
         this.history = history;
         this.troubles = troubles;
         this.loads = loads;
+        UpkeepProgress progress = new UpkeepProgress(services.files(), directory.upkeep());
+        AgreedClock clock = services.agreedClock();
         this.expiredRows = new ExpiredRows(
-                gpid, loop, maintenance, slot, applier, services.settings().expiry());
-        this.keptGenerations =
-                new KeptGenerations(gpid, loop, maintenance, services.settings().retention());
+                gpid,
+                loop,
+                clock,
+                maintenance,
+                slot,
+                applier,
+                progress,
+                services.settings().expiry());
+        this.keptGenerations = new KeptGenerations(
+                gpid, loop, clock, maintenance, progress, services.settings().retention());
         this.compaction = new ManualCompaction(
                 gpid,
                 loop,
@@ -58,7 +68,7 @@ final class Upkeep {
                         .release(),
                 services.settings().compaction(),
                 onNews);
-        this.save = new PartitionSave(gpid, loop, directory.save(), services.saves(), onNews);
+        this.save = new PartitionSave(gpid, loop, directory.save(), services.saves(), clock, onNews);
     }
 
     ManualCompaction compaction() {
@@ -93,6 +103,7 @@ final class Upkeep {
 
     void close() {
         save.close();
+        expiredRows.close();
     }
 
     private static boolean isMember(RoleName role) {

@@ -4,6 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
@@ -28,6 +29,7 @@ public final class PartitionSave {
     private final EventLoop loop;
     private final Path directory;
     private final NodeSaves node;
+    private final AgreedClock clock;
     private final Runnable onNews;
     private @Nullable SaveOrder order;
     private @Nullable SaveAttempt attempt;
@@ -43,11 +45,13 @@ public final class PartitionSave {
      * @param directory for what is on its way
      * @param onNews on the loop, when {@link #report} is another one
      */
-    public PartitionSave(Gpid gpid, EventLoop loop, Path directory, NodeSaves node, Runnable onNews) {
+    public PartitionSave(
+            Gpid gpid, EventLoop loop, Path directory, NodeSaves node, AgreedClock clock, Runnable onNews) {
         this.gpid = gpid;
         this.loop = loop;
         this.directory = directory;
         this.node = node;
+        this.clock = clock;
         this.onNews = onNews;
     }
 
@@ -103,7 +107,7 @@ public final class PartitionSave {
         try {
             long rowsTotal = engine.rowsGuess();
             next = new SaveAttempt(
-                    gpid, wanted, engine.snapshot(), rowsTotal, directory, node, () -> loop.execute(this::tell));
+                    gpid, wanted, engine.snapshot(), rowsTotal, directory, node, clock, () -> loop.execute(this::tell));
         } catch (EngineException e) {
             LOG.warn("{}: cannot be read for a checkpoint yet: {}", gpid, e.getMessage());
             return;

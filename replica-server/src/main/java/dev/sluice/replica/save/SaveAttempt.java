@@ -4,6 +4,7 @@ import dev.sluice.bulkload.build.PartitionSink;
 import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.rows.Timetag;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.work.StopSignal;
@@ -11,6 +12,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.LoadedSet;
 import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
@@ -30,12 +32,16 @@ final class SaveAttempt implements Runnable {
     /** Rows are counted, and the throttle and the signal to stop looked at, after so many bytes. */
     private static final int BYTES_BETWEEN_LOOKS = 4 * 1024;
 
+    /** Only deletion marks, which expire in the first second of 2016, have expired by then. */
+    private static final long LONG_AGO_MS = (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 1) * 1000;
+
     private final Gpid gpid;
     private final SaveOrder order;
     private final EngineSnapshot rows;
     private final long rowsTotal;
     private final Path directory;
     private final NodeSaves node;
+    private final AgreedClock clock;
     private final Runnable onEnd;
     private final StopSignal stop = new StopSignal();
     private final AtomicBoolean hasSnapshot = new AtomicBoolean(true);
@@ -58,6 +64,7 @@ final class SaveAttempt implements Runnable {
             long rowsTotal,
             Path directory,
             NodeSaves node,
+            AgreedClock clock,
             Runnable onEnd) {
         this.gpid = gpid;
         this.order = order;
@@ -65,6 +72,7 @@ final class SaveAttempt implements Runnable {
         this.rowsTotal = rowsTotal;
         this.directory = directory;
         this.node = node;
+        this.clock = clock;
         this.onEnd = onEnd;
         this.report = says(SavePhase.WAITING, 0, 0);
     }
@@ -174,10 +182,19 @@ final class SaveAttempt implements Runnable {
         return CheckpointDirectory.location(order.getRoot(), epoch, order.getAppName());
     }
 
+    /** Clears a timetag that a wrong clock stamped, for which a restore would refuse the whole checkpoint. */
+    private static byte[] withPlausibleTimetag(byte[] value, long timetagUsMax) {
+        return !StoredValue.isValid(value) || Timetag.isOne(StoredValue.timetag(value), timetagUsMax)
+                ? value
+                : StoredValue.of(StoredValue.expireTsSeconds(value), 0, StoredValue.userData(value));
+    }
+
     private void write(Way way) throws IOException, SourceException, StoppedException {
         runBy(Thread.currentThread());
         stop.throwIfStopped();
-        int expiryNow = StoredValue.expiryNow(node.clock().wallMs());
+        // While the clocks disagree, expired rows are written too: they stay invisible after a restore.
+        int expiryNow = StoredValue.expiryNow(clock.agreedMs().orElse(LONG_AGO_MS));
+        long timetagUsMax = Timetag.usMax(clock.earlierMs());
         long count = 0;
         long bytes = 0;
         int unseen = 0;
@@ -190,7 +207,7 @@ final class SaveAttempt implements Runnable {
                     byte[] value = cursor.value();
                     byte[] key = cursor.key();
                     if (!StoredValue.hasExpired(value, expiryNow)) {
-                        sink.add(key, value);
+                        sink.add(key, withPlausibleTimetag(value, timetagUsMax));
                         count++;
                     }
                     unseen += key.length + value.length;

@@ -7,17 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Expired rows go away in the background. */
 class ExpiredRowsTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final int INTERVAL_MS = 60_000;
     private static final int KEEP_SECONDS = 600;
+    private static final long DAY_MS = 86_400_000;
     private static final int ROWS = 2_500;
 
     private OneNode node;
@@ -25,6 +30,10 @@ class ExpiredRowsTest {
     @BeforeEach
     void start() throws IOException {
         node = new OneNode(DISK1);
+        restartWith(new ReplicaSettings.Expiry(INTERVAL_MS, 1_000, KEEP_SECONDS));
+    }
+
+    private void restartWith(ReplicaSettings.Expiry expiry) throws IOException {
         ReplicaSettings usual = node.settings;
         node.settings = new ReplicaSettings(
                 usual.limits(),
@@ -33,7 +42,7 @@ class ExpiredRowsTest {
                 usual.logReserveBytes(),
                 usual.logFsync(),
                 usual.rejectsWritesWhenFull(),
-                new ReplicaSettings.Expiry(INTERVAL_MS, 1_000, KEEP_SECONDS),
+                expiry,
                 usual.retention(),
                 usual.compaction());
         node.restart(false, false, DISK1);
@@ -85,12 +94,72 @@ class ExpiredRowsTest {
         assertThat(worst).as("removed within one second").isLessThanOrEqualTo(1_200);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {DAY_MS, -DAY_MS, -20_000 * DAY_MS})
+    void aWrongClockRemovesNothingUntilItIsCorrected(long errorMs) {
+        put("short", 1);
+        put("long", 7_200);
+        node.stepOwnClock(errorMs);
+
+        node.time.advance(KEEP_SECONDS * 1000L + 3L * INTERVAL_MS);
+        assertThat(rows()).isEqualTo(2);
+        node.stepOwnClock(-errorMs);
+        node.time.advance(2L * INTERVAL_MS);
+
+        assertThat(rows()).isEqualTo(1);
+        assertThat(node.replica(P).engine().get(key("long"))).isNotNull();
+    }
+
+    @Test
+    void aWalkThatIsLongerThanAnyRunOfTheServerReachesTheLastRow() throws IOException {
+        putMany("live", 25_000, StoredValue.NEVER);
+        putMany("stale", 100, 1);
+
+        for (int run = 0; run < 8; run++) {
+            node.restart(false, false, DISK1);
+            node.tell(P, 2 + run, SELF, List.of());
+            node.time.advance(8_000);
+        }
+
+        assertThat(rows()).isEqualTo(25_000);
+    }
+
+    @Test
+    void removalsBecomeDurableInAnAppWithoutWrites() throws IOException {
+        putMany("stale", 100, StoredValue.expiryNow(node.time.wallMs()));
+        node.time.advance(KEEP_SECONDS * 1000L + 2L * INTERVAL_MS);
+        assertThat(rows()).isZero();
+
+        node.restart(true, false, DISK1);
+
+        assertThat(rows()).isZero();
+    }
+
+    @Test
+    void theWalkReachesAHighConfiguredRate() throws IOException {
+        putMany("stale", 40_000, 1);
+        restartWith(new ReplicaSettings.Expiry(INTERVAL_MS, 50_000, KEEP_SECONDS));
+
+        node.time.advance(3_000);
+
+        assertThat(rows()).isZero();
+    }
+
+    private void putMany(String prefix, int count, int expiry) {
+        for (int first = 0; first < count; first += 100) {
+            List<RowChange> batch = IntStream.range(first, first + 100)
+                    .mapToObj(i -> new RowChange(key(prefix + i), StoredValue.of(expiry, 0, key("value"))))
+                    .toList();
+            node.replica(P).write(batch, (decree, error) -> {});
+            node.time.advance(1);
+        }
+    }
+
     private void put(String key, int ttlSeconds) {
         int expiry = ttlSeconds < 0 ? StoredValue.NEVER : StoredValue.expiryNow(node.time.wallMs()) + ttlSeconds;
         node.replica(P)
                 .write(
-                        List.of(new dev.sluice.replica.mutation.Change.RowChange(
-                                key(key), StoredValue.of(expiry, 0, key("value")))),
+                        List.of(new RowChange(key(key), StoredValue.of(expiry, 0, key("value")))),
                         (decree, error) -> {});
         node.time.advance(1);
     }

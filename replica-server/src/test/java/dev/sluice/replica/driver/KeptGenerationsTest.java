@@ -12,10 +12,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How many generations stay is the app's decision before it is the server's. */
 class KeptGenerationsTest {
     private static final Gpid P = new Gpid(1, 0);
+    private static final long DAY_MS = 86_400_000;
 
     @Test
     void afterARestartNothingIsDroppedBeforeTheAppsEnvsAreKnown() throws IOException {
@@ -41,6 +44,72 @@ class KeptGenerationsTest {
         node.tell(P, 3, SELF, List.of());
         node.time.advance(10_000);
         assertThat(generations(node)).hasSize(3);
+    }
+
+    @Test
+    void restartsDoNotExtendTheRetention() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+
+        for (int run = 1; run <= 4; run++) {
+            assertThat(generations(node)).hasSize(2);
+            restart(node);
+            node.time.advance(30_000);
+        }
+
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {DAY_MS, -DAY_MS})
+    void aWrongClockNeitherShortensTheRetentionNorMakesItEndless(long errorMs) throws IOException {
+        OneNode node = keepingFor100Seconds();
+        node.stepOwnClock(errorMs);
+        replace(node);
+        node.time.advance(10_000);
+        node.stepOwnClock(-errorMs);
+        restart(node);
+        node.time.advance(10_000);
+        node.stepOwnClock(errorMs);
+        node.time.advance(10_000);
+        node.stepOwnClock(-errorMs);
+
+        node.time.advance(60_000);
+        assertThat(generations(node)).hasSize(2);
+        node.time.advance(30_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @Test
+    void aDamagedProgressFileRestartsTheRetention() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+        node.time.advance(60_000);
+        ReplicaDirectory.writeAtomically(node.files, node.replica(P).path().resolve("upkeep.json"), new byte[] {'{'});
+        restart(node);
+
+        node.time.advance(90_000);
+        assertThat(generations(node)).hasSize(2);
+        node.time.advance(20_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    private static OneNode keepingFor100Seconds() throws IOException {
+        OneNode node = new OneNode(DISK1);
+        node.envs = Map.of(KeptGenerations.SECONDS_ENV, "100");
+        node.tell(P, 1, SELF, List.of());
+        return node;
+    }
+
+    private static void replace(OneNode node) {
+        Engine engine = node.replica(P).engine();
+        engine.publish(engine.appliedDecree() + 1, new Publish(1, LoadMode.REPLACE, 1, "digest"), List.of());
+        engine.flush();
+    }
+
+    private static void restart(OneNode node) throws IOException {
+        node.restart(false, false, DISK1);
+        node.tell(P, 1, SELF, List.of());
     }
 
     private static List<Engine.GenerationInfo> generations(OneNode node) {

@@ -28,6 +28,7 @@ import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.wire.internal.AppDescription;
+import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
@@ -225,7 +226,7 @@ final class ReplicasTest {
         return new ReplicaServices(
                 SELF,
                 1,
-                new AgreedClock(clock),
+                confirmed(clock),
                 files,
                 disks(files),
                 engines,
@@ -246,6 +247,13 @@ final class ReplicasTest {
                 loads,
                 gpid -> {},
                 ReplicaSettings.DEFAULT);
+    }
+
+    /** A clock that the leader confirms for good. */
+    private static AgreedClock confirmed(Clock clock) {
+        AgreedClock agreed = new AgreedClock(clock);
+        agreed.onBeatReply(new BeatReply().setWallMs(clock.wallMs()).setLeaderClockConfirmed(true), Long.MAX_VALUE);
+        return agreed;
     }
 
     /** Of a node whose stores do not work. */

@@ -19,6 +19,8 @@ import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.LoadedSet;
 import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class PartitionSaveTest {
@@ -46,6 +49,8 @@ final class PartitionSaveTest {
     private String failure = "";
     private int kept;
     private long prepared = 100;
+    private final List<Long> timetags = new ArrayList<>();
+    private final AgreedClock clock = new AgreedClock(time);
     private final PartitionSave save = new PartitionSave(
             new Gpid(1, 0),
             time,
@@ -56,7 +61,13 @@ final class PartitionSaveTest {
                     time,
                     waiting::add,
                     new Sinks()),
+            clock,
             () -> {});
+
+    @BeforeEach
+    void hearLeader() {
+        clock.onBeatReply(new BeatReply().setWallMs(time.wallMs()).setLeaderClockConfirmed(true), Long.MAX_VALUE);
+    }
 
     private final class Sinks implements NodeSaves.Sinks {
         @Override
@@ -105,6 +116,7 @@ final class PartitionSaveTest {
                 throw new IOException(failure);
             }
             written.add(new String(storedKey, UTF_8));
+            timetags.add(StoredValue.timetag(storedValue));
         }
 
         @Override
@@ -142,6 +154,33 @@ final class PartitionSaveTest {
 
     private SaveReport report() {
         return Objects.requireNonNull(save.report());
+    }
+
+    @Test
+    void aClockThatIsAheadLeavesNoLiveRowOut() {
+        put("live", StoredValue.expiryNow(time.wallMs()) + 3_600);
+        time.stepWallClock(86_400_000);
+
+        save.onOrder(order(7, 1), 0);
+        tick();
+
+        assertThat(written).containsExactly("live");
+    }
+
+    @Test
+    void timetagsThatARestoreWouldRefuseAreCleared() {
+        long now = StoredValue.timetagOf(time.wallMs() * 1000);
+        for (long timetag : new long[] {now, now + now / 10, StoredValue.timetagOf(1)}) {
+            long decree = engine.appliedDecree() + 1;
+            engine.apply(
+                    decree,
+                    List.of(new RowChange(new byte[] {(byte) decree}, StoredValue.of(0, timetag, new byte[0]))));
+        }
+
+        save.onOrder(order(7, 1), 0);
+        tick();
+
+        assertThat(timetags).containsExactly(now, 0L, 0L);
     }
 
     /** What is prepared may be acknowledged, and is not applied yet. */
