@@ -58,6 +58,22 @@ groups:
           summary: "{{ $labels.instance }} takes no more replicas: it has {{ $value }}"
           description: "Raise its limit of open files (ulimit -n) and start it again, or add servers."
 
+      - alert: SluiceClockOffset
+        expr: abs(node_clock_offset_ms) > 5000
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock of {{ $labels.node }} differs from the meta leader's by {{ $value | humanize }} ms"
+          description: "Synchronize it with NTP; if all replica servers differ, the leader's clock is wrong. A wrong clock can hide rows and set wrong expiry times."
+
+      - alert: SluiceAgeDeletionPaused
+        expr: age_deletion_paused == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has deleted no expired data for 30 minutes"
+          description: "No other server confirms its clock. Run 'sluice doctor' and correct the clocks, or finish the rolling upgrade."
+
       - alert: SluiceLoadFailed
         expr: increase(failed_loads_total[10m]) > 0
         labels: {severity: warning}

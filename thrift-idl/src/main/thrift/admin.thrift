@@ -511,6 +511,7 @@ struct ListedBackup {
     6: i64 rows;
     7: i64 bytes;
     8: i64 parentEpoch;              // 0: none
+    9: optional i64 startedAtMs;     // absent: this cluster has no record of the checkpoint
 }
 
 struct ListBackupsResponse {

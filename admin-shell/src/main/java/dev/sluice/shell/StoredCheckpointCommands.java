@@ -83,7 +83,7 @@ final class StoredCheckpointCommands {
                 all.add(
                         each.epoch(),
                         each.app(),
-                        session.time(each.epoch()),
+                        session.time(each.startedAtMs()),
                         !each.isGood() ? "-" : session.json(json) ? each.bytes() : Figures.bytes(each.bytes()),
                         each.isGood() ? each.rows() : "-",
                         !each.isGood() ? each.fault() : each.equals(newest.get(each.app())) ? "newest good" : "good",
@@ -92,7 +92,7 @@ final class StoredCheckpointCommands {
             TextTable ages = TextTable.columns("newest_good", "app", "epoch", "age", "place");
             long nowMs = new SystemClock().wallMs();
             newest.forEach((name, each) -> {
-                long seconds = Math.max(0, nowMs - each.epoch()) / 1000;
+                long seconds = Math.max(0, nowMs - each.startedAtMs()) / 1000;
                 ages.add(name, each.epoch(), session.json(json) ? seconds : Figures.duration(seconds), each.place());
             });
             session.print(json, all, ages);

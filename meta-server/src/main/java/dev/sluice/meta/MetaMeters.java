@@ -12,6 +12,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** What a meta server measures of its group and its nodes. A follower says what it has replayed, and 0 of nodes. */
 final class MetaMeters {
@@ -84,20 +85,29 @@ final class MetaMeters {
                 "meta_checkpoint_failed_members",
                 "Meta servers that failed to write an image within the last hour.",
                 restart::failedMembers);
-        ages.onFirst(app -> metrics.gauge(
+        metrics.gauges(
                 "checkpoint_age_seconds",
                 "Since the newest complete checkpoint of that app was begun; before the first, since its schedule was set.",
-                () -> ages.seconds(app.id()),
-                "app_id",
-                Integer.toString(app.id()),
-                "app_name",
-                app.name()));
+                () -> ages.apps().stream()
+                        .collect(Collectors.toMap(
+                                app -> Map.of("app_id", Integer.toString(app.id()), "app_name", app.name()),
+                                app -> ages.seconds(app.id()))));
         restart.onFirstFailure(member -> metrics.gauge(
                 "meta_checkpoint_failed_at_seconds",
                 "When that meta server failed last to write an image, since 1970; 0 if not within the last hour.",
                 () -> restart.failedAtSeconds(member),
                 "member",
                 member.toString()));
+        metrics.gauges(
+                "node_clock_offset_ms",
+                "How far that replica server's wall clock is ahead of the leader's; negative if behind.",
+                () -> leader.clock().offsetsMs().entrySet().stream()
+                        .collect(Collectors.toMap(
+                                node -> Map.of("node", node.getKey().toString()), node -> (double) node.getValue())));
+        metrics.gauge(
+                "age_deletion_paused",
+                "1 while this server deletes nothing by age, because other servers do not confirm its wall clock.",
+                () -> leader.clock().agreedMs().isPresent() ? 0 : 1);
     }
 
     private interface OfPartition {

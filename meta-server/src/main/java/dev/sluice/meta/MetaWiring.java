@@ -207,7 +207,6 @@ public record MetaWiring(
         RetentionDriver retention = new RetentionDriver(owner, loop, world.stores(), world.storeThreads());
         owner.addListener(retention);
         CheckpointAges ages = new CheckpointAges(owner, loop);
-        owner.addListener(ages);
         owner.addListener(new RestoredApps(owner, loop));
         owner.addListener(keeper);
         Supplier<List<HostPort>> others = () -> world.servers().get().stream()
@@ -252,7 +251,7 @@ public record MetaWiring(
                 new LoadHandlers(owner, loop, world.stores(), loads, loadOptions, keeper::keptUntilMs);
         loadHandlers.register(gate);
         new SaveHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
-        new ScheduleHandlers(owner, loop, world.stores(), world.storeThreads()).register(gate);
+        new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
         new DeleteHandler(owner, world.stores(), world.storeThreads()).register(gate);
         new ListHandler(owner, loop, world.stores(), world.storeThreads()).register(gate);

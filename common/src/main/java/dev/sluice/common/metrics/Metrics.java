@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Statistic;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 
 /**
  * The meters of one server. Names are Pegasus' where it has the meter: words with underscores. Safe for use by several threads;
@@ -54,6 +56,8 @@ public final class Metrics implements AutoCloseable {
     private final Queue<DoubleSupplier> retained = new ConcurrentLinkedQueue<>();
 
     private final Queue<EntitySource> sources = new ConcurrentLinkedQueue<>();
+
+    private final Queue<Runnable> refreshes = new ConcurrentLinkedQueue<>();
 
     /**
      * One number, as it is now.
@@ -100,6 +104,25 @@ public final class Metrics implements AutoCloseable {
                 .register(registry);
     }
 
+    /**
+     * Gauges for things that come and go, such as apps or servers. Only the series that the supplier returns at the time of a scrape
+     * exist. The supplier must not block.
+     *
+     * @param series the value of each series by its labels
+     */
+    public void gauges(String name, String doc, Supplier<Map<Map<String, String>, Double>> series) {
+        MultiGauge gauges = MultiGauge.builder(name).description(doc).register(registry);
+        refreshes.add(() -> {
+            List<MultiGauge.Row<?>> rows = new ArrayList<>();
+            series.get().forEach((labels, value) -> {
+                List<Tag> tags = new ArrayList<>();
+                labels.forEach((label, text) -> tags.add(Tag.of(label, text)));
+                rows.add(MultiGauge.Row.of(Tags.of(tags), () -> value));
+            });
+            gauges.register(rows, true);
+        });
+    }
+
     /** How long something takes, with the counts of a few buckets. */
     public LatencyMeter latency(String name, String doc, String... labels) {
         Timer timer = Timer.builder(name)
@@ -116,12 +139,14 @@ public final class Metrics implements AutoCloseable {
     }
 
     /** All meters, as Prometheus reads them. */
-    public String scrape() {
+    public synchronized String scrape() {
+        refreshes.forEach(Runnable::run);
         return registry.scrape();
     }
 
     /** All numbers: of a latency its count, total and maximum in seconds. */
-    public List<Value> values() {
+    public synchronized List<Value> values() {
+        refreshes.forEach(Runnable::run);
         List<Value> values = new ArrayList<>();
         for (Meter meter : registry.getMeters()) {
             Map<String, String> labels = new TreeMap<>();

@@ -5,6 +5,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.view.AppHealth;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.wire.admin.AppInfo;
@@ -94,6 +95,14 @@ final class ClusterChecks {
                         Math.abs(state.clockAheadMs()) / 1000 + " s "
                                 + (state.clockAheadMs() > 0 ? "ahead of" : "behind") + " this machine's",
                         "let both take the time from NTP ('timedatectl set-ntp true'): rows expire by it"));
+            }
+            if (Math.abs(state.aheadOfLeaderMs()) > CLOCKS_APART_MS) {
+                findings.add(Finding.problem(
+                        "clock of " + server,
+                        Math.abs(state.aheadOfLeaderMs()) / 1000 + " s "
+                                + (state.aheadOfLeaderMs() > 0 ? "ahead of" : "behind") + " the meta leader's",
+                        "synchronize both with NTP ('timedatectl set-ntp true'): while they differ by more than "
+                                + ClockTolerance.MS / 1000 + " s, this server deletes no expired data"));
             }
             if (state.replicasMax() > 0 && state.replicas() >= state.replicasMax()) {
                 findings.add(Finding.problem(

@@ -13,23 +13,27 @@ import java.util.List;
  *
  * @param release version and commit
  * @param clockAheadMs how far its clock is ahead of ours, at least; negative: behind
+ * @param aheadOfLeaderMs how far its clock is ahead of the meta leader's; 0 of a meta server, or if unknown
  * @param replicas that it has; 0 of a meta server
  * @param replicasMax that its limit of open files is enough for; 0 of a meta server
  */
-record ServerState(String release, long clockAheadMs, long replicas, long replicasMax) {
+record ServerState(String release, long clockAheadMs, long aheadOfLeaderMs, long replicas, long replicasMax) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Asks the server. Throws {@link dev.sluice.client.ClientException} if it does not answer. */
     static ServerState ask(AdminClient admin, HostPort server) {
         JsonNode info = json(server, admin.remoteCommand(server, ServerInfo.COMMAND, List.of()));
         long before = System.currentTimeMillis();
-        JsonNode meters =
-                json(server, admin.remoteCommand(server, "perf-counters", List.of("total_replicas", "replicas_max")));
+        JsonNode meters = json(
+                server,
+                admin.remoteCommand(
+                        server, "perf-counters", List.of("total_replicas", "replicas_max", "clock_offset_ms")));
         long after = System.currentTimeMillis();
         return new ServerState(
                 info.path("version").asText() + ", commit "
                         + info.path("git_SHA").asText(),
                 clockAheadMs(before, meters.path("timestamp").asLong(), after),
+                meter(meters, "clock_offset_ms"),
                 meter(meters, "total_replicas"),
                 meter(meters, "replicas_max"));
     }

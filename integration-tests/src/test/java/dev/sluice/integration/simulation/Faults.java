@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *       the others run and are in touch, until its new run has given its places up. With the log fsynced all may at once.
  *   <li>Disks fail one at a time. They may be full all at once.
  *   <li>A machine may lose its disk while every partition is full, and come back under another address.
+ *   <li>One server's wall clock may be wrong by seconds or by months.
  *   <li>The network may do anything, and processes may stand still for any time.
  * </ul>
  */
@@ -96,6 +97,26 @@ final class Faults {
                     () -> stopInOrder(
                             cluster.nodes().get(ofStops.nextInt(cluster.nodes().size()))));
         }
+    }
+
+    /** In some runs, for which the others need not be drawn anew: one server's wall clock is wrong for a while. */
+    void misadjustClock() {
+        Chance ofClocks = cluster.chance().fork("clocks");
+        if (ofClocks.oneIn(3)) {
+            later(ofClocks.between(200, 4_000), () -> misadjustClock(ofClocks));
+        }
+    }
+
+    private void misadjustClock(Chance ofClocks) {
+        SimulatedMeta leader = cluster.leader();
+        Machine machine = leader != null && ofClocks.nextBoolean()
+                ? leader.machine()
+                : cluster.nodes().get(ofClocks.nextInt(cluster.nodes().size())).machine();
+        long errorMs = (ofClocks.nextBoolean() ? 1L : -1L) << ofClocks.between(12, 34);
+        count("fault: wrong clock");
+        world.tell("the clock of " + machine + " is off by " + errorMs + " ms");
+        machine.setWallError(errorMs);
+        world.time().schedule(ofClocks.between(200, 3_000), () -> machine.setWallError(0));
     }
 
     private void stopInOrder(SimulatedNode node) {

@@ -213,6 +213,8 @@ final class Ledger {
     void requireSaved(Gpid gpid, long epoch, long fromDecree, List<RowChange> rows) {
         NavigableMap<byte[], byte @Nullable []> saved = new TreeMap<>(Arrays::compareUnsigned);
         rows.forEach(row -> saved.put(row.key(), row.value()));
+        // A member whose clock is not confirmed writes expired rows too.
+        saved.values().removeIf(value -> value != null && hasExpired(value));
         NaiveReplay replay = new NaiveReplay(loads);
         boolean isRight = fromDecree == 0 && saved.isEmpty();
         for (Map.Entry<Long, Entry> each : committed(gpid).entrySet()) {

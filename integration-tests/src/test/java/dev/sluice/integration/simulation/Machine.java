@@ -23,6 +23,7 @@ final class Machine {
     private final ClockOfMachine clock;
     private @Nullable SimulatedProcess process;
     private long failsUntilMs = -1;
+    private long wallErrorMs;
     private boolean isReadOnly;
     /** So many operations are left to the process; negative: no such limit. */
     private long operationsLeft = -1;
@@ -44,6 +45,7 @@ final class Machine {
 
     SimulatedProcess boot(Runnable whenKilledByItself) {
         SimulatedProcess booted = new SimulatedProcess(world, name, clock);
+        booted.setWallError(wallErrorMs);
         process = booted;
         operationsLeft = -1;
         onKilled = whenKilledByItself;
@@ -75,6 +77,15 @@ final class Machine {
     void losePower() {
         kill();
         disk.crash(chance);
+    }
+
+    /** The wall clock is ahead by this much, also after restarts; behind if negative. */
+    void setWallError(long ms) {
+        wallErrorMs = ms;
+        SimulatedProcess now = process;
+        if (now != null) {
+            now.setWallError(ms);
+        }
     }
 
     /** The disk fails now and then, for that time. */

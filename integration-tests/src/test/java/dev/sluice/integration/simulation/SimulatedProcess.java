@@ -16,6 +16,7 @@ final class SimulatedProcess implements Executor, Clock {
     private Runnable afterTask = () -> {};
     private boolean alive = true;
     private boolean paused;
+    private long wallErrorMs;
 
     /**
      * What a machine's clocks show.
@@ -134,7 +135,12 @@ final class SimulatedProcess implements Executor, Clock {
 
     @Override
     public long wallMs() {
-        return world.time().wallMs() + clock.wallSkewMs();
+        return world.time().wallMs() + clock.wallSkewMs() + wallErrorMs;
+    }
+
+    /** From now on the wall clock is ahead by this much; behind if negative. */
+    void setWallError(long ms) {
+        wallErrorMs = ms;
     }
 
     @Override

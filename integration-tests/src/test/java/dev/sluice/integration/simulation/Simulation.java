@@ -73,6 +73,7 @@ final class Simulation {
         faults.breakCheckpoints();
         faults.renewMetas();
         faults.stopInOrder();
+        faults.misadjustClock();
         cluster.world().runUntil(cluster.world().nowMs() + faultyMs);
         faults.heal();
         cluster.world().runUntil(cluster.world().nowMs() + CALM_MS);

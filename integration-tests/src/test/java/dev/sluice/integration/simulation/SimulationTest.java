@@ -116,6 +116,7 @@ final class SimulationTest {
             "fault: kill between two steps",
             "fault: disk fails",
             "fault: disk error",
+            "fault: wrong clock",
             "fault: disk lost in a load",
             "fault: all replica servers killed",
             "fault: replica server stopped in order",

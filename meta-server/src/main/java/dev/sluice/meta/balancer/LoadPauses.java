@@ -31,7 +31,7 @@ public final class LoadPauses {
     /** A load got on, or ended. */
     public void onChange(MetaState state, int appId, long nowMs) {
         boolean isLoading = isLoading(state, appId);
-        pauses.keySet().removeIf(gpid -> gpid.appId() == appId && !isLoading);
+        pauses.keySet().removeIf(gpid -> (gpid.appId() == appId && !isLoading) || state.isExpired(gpid.appId()));
         if (isLoading) {
             for (Partition partition : state.partitionsOf(appId)) {
                 Pause before = pauses.get(partition.gpid());

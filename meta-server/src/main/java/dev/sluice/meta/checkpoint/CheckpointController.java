@@ -1,6 +1,7 @@
 package dev.sluice.meta.checkpoint;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.Checkpoints;
 import dev.sluice.meta.state.Checkpoints.Failure;
 import java.util.Comparator;
@@ -31,9 +32,11 @@ public final class CheckpointController {
     /** @param journalBytes since the last image */
     static boolean isDue(Checkpoints known, long journalBytes, long nowMs, Limits limits) {
         long imageBytes = known.findImage().map(Checkpoints.Image::bytes).orElse(0L);
-        long imageMs = known.findImage().map(Checkpoints.Image::atMs).orElse(Long.MAX_VALUE);
-        return journalBytes >= Math.max(limits.journalBytes(), imageBytes)
-                || (journalBytes > 0 && imageMs < nowMs - limits.ageMs());
+        boolean isOld = known.findImage()
+                .filter(image ->
+                        image.atMs() < nowMs - limits.ageMs() || ClockTolerance.isInFuture(image.atMs(), nowMs))
+                .isPresent();
+        return journalBytes >= Math.max(limits.journalBytes(), imageBytes) || (journalBytes > 0 && isOld);
     }
 
     /**
@@ -61,6 +64,7 @@ public final class CheckpointController {
         }
         long lastMs = known.failures().values().stream()
                 .mapToLong(Failure::atMs)
+                .filter(atMs -> !ClockTolerance.isInFuture(atMs, nowMs))
                 .max()
                 .orElse(0);
         return known.failures().entrySet().stream()
@@ -72,7 +76,9 @@ public final class CheckpointController {
 
     private static boolean hasFailed(Checkpoints known, HostPort member, long nowMs) {
         Failure failure = known.failures().get(member);
-        return failure != null && nowMs - failure.atMs() < Checkpoints.REMEMBERED_MS;
+        return failure != null
+                && !ClockTolerance.isInFuture(failure.atMs(), nowMs)
+                && nowMs - failure.atMs() < Checkpoints.REMEMBERED_MS;
     }
 
     /** How a task stands. */

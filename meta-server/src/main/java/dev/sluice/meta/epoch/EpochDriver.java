@@ -220,7 +220,7 @@ public final class EpochDriver implements StateListener, ReportListener {
         if (state.format() < SINCE) {
             return;
         }
-        long wallMs = loop.wallMs();
+        long wallMs = leader.clock().lastAgreedMs();
         if (isStale || apps.values().stream().anyMatch(app -> app.isAnyOver(wallMs))) {
             isStale = false;
             look(state);
@@ -245,6 +245,7 @@ public final class EpochDriver implements StateListener, ReportListener {
     private void look(MetaState state) {
         apps.keySet()
                 .removeIf(appId -> state.findApp(appId).filter(App::isAvailable).isEmpty());
+        long agreedMs = leader.clock().lastAgreedMs();
         for (App app : state.apps()) {
             long intervalMs = EpochEnvs.intervalMs(app.envs());
             boolean isOfInterest = intervalMs > 0 || EpochEnvs.readsCommitted(app.envs()) || apps.containsKey(app.id());
@@ -252,7 +253,7 @@ public final class EpochDriver implements StateListener, ReportListener {
             if (driven != null) {
                 driven.intervalMs = intervalMs;
                 driven.readsCommitted = EpochEnvs.readsCommitted(app.envs());
-                Map<Long, Long> kept = EpochEnvs.kept(app.envs(), loop.wallMs());
+                Map<Long, Long> kept = EpochEnvs.kept(app.envs(), agreedMs);
                 if (!kept.equals(driven.kept)) {
                     driven.kept = kept;
                     toTell.add(app.id());

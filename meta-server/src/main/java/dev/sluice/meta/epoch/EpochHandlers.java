@@ -130,12 +130,13 @@ public final class EpochHandlers {
             if (app == null) {
                 return Decision.reply(kept(ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + name + "'"));
             }
-            Map<Long, Long> kept = EpochEnvs.kept(app.envs(), wallMs);
+            long agreedMs = leader.clock().lastAgreedMs();
+            Map<Long, Long> kept = EpochEnvs.kept(app.envs(), agreedMs);
             boolean isReadable = kept.containsKey(request.getEpoch())
                     || driver.find(app.id())
                             .filter(epochs -> epochs.readable(loop.nowMs()).contains(request.getEpoch()))
                             .isPresent();
-            if (request.getUntilMs() <= wallMs) {
+            if (request.getUntilMs() <= agreedMs) {
                 kept.remove(request.getEpoch());
             } else if (!isReadable) {
                 return Decision.reply(kept(
@@ -175,7 +176,7 @@ public final class EpochHandlers {
             AppEpochInfo info = new AppEpochInfo()
                     .setAppName(name)
                     .setIntervalMs(EpochEnvs.intervalMs(app.envs()))
-                    .setKept(EpochEnvs.kept(app.envs(), loop.wallMs()));
+                    .setKept(EpochEnvs.kept(app.envs(), leader.clock().lastAgreedMs()));
             driver.find(app.id())
                     .ifPresent(epochs -> info.setCommitted(epochs.committed())
                             .setWanted(epochs.wanted())

@@ -2,6 +2,7 @@ package dev.sluice.meta.guardian;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaState;
@@ -334,6 +335,7 @@ public final class Guardian {
             List<Partition.Drop> drops = partition.lastDrops();
             List<Partition.Drop> mayReturn = drops.subList(Math.max(0, drops.size() - missing), drops.size()).stream()
                     .filter(drop -> drop.atMs() + replaceDelayMs > view.wallMs() && !view.isLive(drop.node()))
+                    .filter(drop -> !ClockTolerance.isInFuture(drop.atMs(), view.wallMs()))
                     .filter(drop -> state.findNode(drop.node())
                             .filter(Node::isForgotten)
                             .isEmpty())

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
@@ -24,6 +25,7 @@ public final class ClusterClock {
     private final Map<HostPort, Long> origins = new HashMap<>();
 
     private boolean hasServers;
+    private long lastAgreedMs;
 
     /** Starts without replica servers. */
     public ClusterClock(Clock clock) {
@@ -59,6 +61,7 @@ public final class ClusterClock {
         awaited.clear();
         origins.clear();
         hasServers = false;
+        lastAgreedMs = 0;
     }
 
     /**
@@ -74,6 +77,20 @@ public final class ClusterClock {
         return agreeing.length > 0 && 2 * agreeing.length >= voters.size()
                 ? OptionalLong.of(Math.min(ownMs, agreeing[0]))
                 : OptionalLong.empty();
+    }
+
+    /** Like {@link #agreedMs}, but stands still while the clocks disagree; 0 until they first agree under this leader. */
+    public synchronized long lastAgreedMs() {
+        lastAgreedMs = agreedMs().orElse(lastAgreedMs);
+        return lastAgreedMs;
+    }
+
+    /** How far each replica server's clock is ahead of the leader's; negative if behind. */
+    public synchronized Map<HostPort, Long> offsetsMs() {
+        long ownOrigin = clock.wallMs() - clock.nowMs();
+        Map<HostPort, Long> offsets = new TreeMap<>();
+        origins.forEach((node, origin) -> offsets.put(node, origin - ownOrigin));
+        return offsets;
     }
 
     /**

@@ -74,6 +74,11 @@ final class LoadDecisions {
         askedAtMs.clear();
     }
 
+    /** Forgets the pacing of all other apps, which have no load record any more. */
+    void retainApps(Set<Integer> appIds) {
+        askedAtMs.keySet().retainAll(appIds);
+    }
+
     /** Nothing is decided any more. */
     void end() {
         leading = false;

@@ -156,6 +156,8 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         if (!decisions.isLeading() || now.equals(before.loads())) {
             return;
         }
+        reports.keySet().retainAll(now.byApp().keySet());
+        decisions.retainApps(now.byApp().keySet());
         for (AppLoad load : now.byApp().values()) {
             AppLoad old = before.loads().find(load.plan().appId()).orElse(null);
             if (!load.equals(old)) {

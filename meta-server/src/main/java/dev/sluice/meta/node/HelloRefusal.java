@@ -21,9 +21,15 @@ record HelloRefusal(ErrorCode error, String hint) {
      *
      * @param term 0 if this server does not lead
      * @param heardIncarnation the newest run of that node that this leader has heard of; 0 for none
+     * @param isDead no run of that node was heard for a grace period
      */
     static @Nullable HelloRefusal find(
-            NodeHello hello, Optional<HostPort> sender, long term, MetaState state, long heardIncarnation) {
+            NodeHello hello,
+            Optional<HostPort> sender,
+            long term,
+            MetaState state,
+            long heardIncarnation,
+            boolean isDead) {
         String cluster = hello.getClusterId() == null ? "" : hello.getClusterId();
         if (hello.getFormatVersion() > Formats.NEWEST) {
             return new HelloRefusal(
@@ -53,7 +59,8 @@ record HelloRefusal(ErrorCode error, String hint) {
         long newest = Math.max(
                 heardIncarnation,
                 state.findNode(sender.get()).map(Node::incarnation).orElse(0L));
-        return hello.getIncarnation() >= newest
+        // A replaced disk starts counting at the wall clock, which is lower if the clock is behind or once was ahead.
+        return hello.getIncarnation() >= newest || isDead
                 ? null
                 : new HelloRefusal(
                         ErrorCode.ERR_VERSION_OUTDATED,

@@ -3,6 +3,7 @@ package dev.sluice.meta.node;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.guardian.Arrivals;
 import dev.sluice.meta.guardian.ClusterView;
@@ -15,6 +16,7 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.Pace;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord.AppDropped;
 import dev.sluice.meta.state.AppRecord.AppExpired;
 import dev.sluice.meta.state.ClusterRecord.FunctionLevelSet;
 import dev.sluice.meta.state.Configuration;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -313,17 +316,29 @@ public final class Keeper implements StateListener, ReportListener {
     }
 
     private void expireApps() {
-        long nowSecond = loop.wallMs() / 1000;
+        OptionalLong agreedMs = leader.clock().agreedMs();
         for (App app : leader.state().apps()) {
-            if (!app.isAvailable() && app.expireSecond() <= nowSecond) {
-                var unused = leader.submit((state, wallMs) -> {
-                    boolean still = state.findApp(app.id())
-                            .filter(found -> !found.isAvailable() && found.expireSecond() <= wallMs / 1000)
-                            .isPresent();
-                    return still ? Decision.record(app.id(), new AppExpired(app.id())) : Decision.reply(app.id());
-                });
+            if (findExpiry(app, agreedMs).isPresent()) {
+                var unused = leader.submit((state, wallMs) -> state.findApp(app.id())
+                        .flatMap(current -> findExpiry(current, leader.clock().agreedMs()))
+                        .map(record -> Decision.record(app.id(), record))
+                        .orElseGet(() -> Decision.reply(app.id())));
             }
         }
+    }
+
+    /** Expires a dropped app, or restarts its retention period if a clock that was ahead put the drop into the future. */
+    private static Optional<MetaRecord> findExpiry(App app, OptionalLong agreedMs) {
+        if (app.hasExpired(agreedMs)) {
+            return Optional.of(new AppExpired(app.id()));
+        }
+        if (app.isAvailable()
+                || agreedMs.isEmpty()
+                || !ClockTolerance.isInFuture(app.droppedSecond() * 1000, agreedMs.getAsLong())) {
+            return Optional.empty();
+        }
+        long nowSecond = agreedMs.getAsLong() / 1000;
+        return Optional.of(new AppDropped(app.id(), nowSecond, app.expireSecond() - app.droppedSecond() + nowSecond));
     }
 
     private static void log(MetaState before, Configuration next) {

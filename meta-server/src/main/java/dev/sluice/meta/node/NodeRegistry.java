@@ -266,7 +266,8 @@ public final class NodeRegistry implements StateListener {
         MetaState state = leader.state();
         long heardIncarnation =
                 sender.map(sessions::get).map(session -> session.incarnation).orElse(0L);
-        HelloRefusal refusal = HelloRefusal.find(hello, sender, term, state, heardIncarnation);
+        boolean isDead = sender.filter(this::isDead).isPresent();
+        HelloRefusal refusal = HelloRefusal.find(hello, sender, term, state, heardIncarnation, isDead);
         if (HelloRefusal.NO_CLUSTER.equals(refusal)) {
             sender.ifPresent(node -> listeners.forEach(listener -> listener.onStranger(node, hello)));
         }

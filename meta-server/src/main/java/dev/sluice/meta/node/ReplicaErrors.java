@@ -6,6 +6,8 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import java.util.ArrayList;
@@ -39,6 +41,11 @@ public final class ReplicaErrors implements ReportListener, StateListener {
     @Override
     public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
         errors.keySet().removeIf(gpid -> after.findPartition(gpid).isEmpty());
+        for (MetaRecord record : records) {
+            if (record instanceof NodeRegistered node && node.incarnation() == Node.NO_RUN) {
+                errors.values().forEach(byNode -> byNode.remove(node.address()));
+            }
+        }
     }
 
     @Override

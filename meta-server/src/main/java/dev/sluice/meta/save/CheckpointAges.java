@@ -2,23 +2,16 @@ package dev.sluice.meta.save;
 
 import dev.sluice.common.time.Clock;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
-import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Schedule;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /** How old the rows are that a restore would bring back. Every member of the group knows it from its state. */
-public final class CheckpointAges implements StateListener {
+public final class CheckpointAges {
     private final MetaLeader leader;
     private final Clock clock;
-    private final Set<Integer> seen = new HashSet<>();
-    private volatile Consumer<App> onFirst = app -> {};
 
     /** Of the apps of that group. */
     public CheckpointAges(MetaLeader leader, Clock clock) {
@@ -26,18 +19,12 @@ public final class CheckpointAges implements StateListener {
         this.clock = clock;
     }
 
-    /** Hears of each app once, on the event loop, when it has a checkpoint or a schedule. */
-    public void onFirst(Consumer<App> hears) {
-        onFirst = hears;
-    }
-
-    @Override
-    public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
-        for (AppCheckpoints checkpoints : after.appCheckpoints()) {
-            if (seen.add(checkpoints.appId())) {
-                onFirst.accept(after.requireApp(checkpoints.appId()));
-            }
-        }
+    /** The apps, not yet expired, that have a checkpoint or a schedule. */
+    public List<App> apps() {
+        MetaState state = leader.state();
+        return state.appCheckpoints().stream()
+                .map(checkpoints -> state.requireApp(checkpoints.appId()))
+                .toList();
     }
 
     /** Since the newest complete one was begun; before the first, since its schedule was set. 0 if there is neither. */

@@ -158,6 +158,11 @@ public final class ListHandler {
                 .setEpoch(entry.epoch())
                 .setAppName(entry.location().app())
                 .setPlace(store.describe(entry.location().directory()));
+        state.appCheckpoints().stream()
+                .flatMap(ofApp -> ofApp.made().stream())
+                .filter(made -> made.epoch() == entry.epoch() && made.appName().equals(listed.getAppName()))
+                .findFirst()
+                .ifPresent(made -> listed.setStartedAtMs(made.atMs()));
         FileSetLocation location = entry.location();
         if (state.isGivenUp(new LoadSource("", location.root(), location.cluster(), location.app()))) {
             return listed.setMessage("is being deleted");

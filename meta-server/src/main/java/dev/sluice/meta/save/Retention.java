@@ -1,12 +1,15 @@
 package dev.sluice.meta.save;
 
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Schedule;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -24,14 +27,31 @@ final class Retention {
         if (schedule == null || !state.requireApp(appId).isAvailable()) {
             return List.of();
         }
-        return checkpoints.complete().stream()
+        List<Checkpoint> complete = checkpoints.complete();
+        Map<Long, Long> madeAtMs = madeAtMs(complete, wallMs);
+        return complete.stream()
                 .filter(Checkpoint::isScheduled)
                 .filter(checkpoint -> checkpoint.provider().equals(schedule.provider())
                         && checkpoint.root().equals(schedule.root()))
                 .skip(schedule.keep())
-                .filter(checkpoint -> wallMs - checkpoint.atMs() >= schedule.keepMs())
+                .filter(checkpoint -> wallMs - madeAtMs.getOrDefault(checkpoint.epoch(), wallMs) >= schedule.keepMs())
                 .filter(checkpoint -> findUse(state, checkpoint).isEmpty())
                 .toList();
+    }
+
+    /**
+     * When each checkpoint was completed, by epoch. A timestamp in the future is from a clock that was ahead: that checkpoint counts
+     * as made when its successor was.
+     */
+    private static Map<Long, Long> madeAtMs(List<Checkpoint> newestFirst, long wallMs) {
+        Map<Long, Long> times = new HashMap<>();
+        long successorMs = wallMs;
+        for (Checkpoint checkpoint : newestFirst) {
+            long stampedMs = checkpoint.endedAtMs();
+            successorMs = ClockTolerance.isInFuture(stampedMs, wallMs) ? successorMs : stampedMs;
+            times.put(checkpoint.epoch(), successorMs);
+        }
+        return times;
     }
 
     /** Who reads it now, if anybody does. */

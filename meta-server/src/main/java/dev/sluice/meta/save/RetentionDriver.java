@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -71,6 +72,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         }
         loop.schedule(LOOK_MS, () -> look(term));
         MetaState state = leader.state();
+        restsUntilMs.keySet().removeIf(state::isExpired);
         for (AppCheckpoints checkpoints : state.appCheckpoints()) {
             if (restsUntilMs.getOrDefault(checkpoints.appId(), 0L) <= loop.nowMs()) {
                 restsUntilMs.remove(checkpoints.appId());
@@ -90,7 +92,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
             work(appId, givenUp.epoch(), givenUp.provider(), () -> delete(appId, givenUp));
             return;
         }
-        List<Checkpoint> surplus = Retention.surplus(state, appId, loop.wallMs());
+        List<Checkpoint> surplus = surplus(state, appId);
         if (!surplus.isEmpty()) {
             long newest = surplus.get(0).epoch();
             List<Checkpoint> newer = checkpoints.complete().stream()
@@ -98,6 +100,12 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
                     .toList();
             work(appId, 0, newer.get(0).provider(), () -> giveUp(appId, newest, files.firstWhole(newer)));
         }
+    }
+
+    /** Nothing is surplus while the servers' clocks disagree. */
+    private List<Checkpoint> surplus(MetaState state, int appId) {
+        OptionalLong agreedMs = leader.clock().agreedMs();
+        return agreedMs.isPresent() ? Retention.surplus(state, appId, agreedMs.getAsLong()) : List.of();
     }
 
     private interface Work {
@@ -138,7 +146,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
             throw new IOException("no checkpoint that is newer than " + newestEpoch + " is whole");
         }
         submit(appId, (state, wallMs) -> {
-            List<Long> epochs = Retention.surplus(state, appId, wallMs).stream()
+            List<Long> epochs = surplus(state, appId).stream()
                     .map(Checkpoint::epoch)
                     .filter(epoch -> epoch < wholeEpoch)
                     .toList();

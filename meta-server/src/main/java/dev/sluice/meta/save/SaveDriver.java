@@ -310,8 +310,9 @@ public final class SaveDriver implements StateListener, ReportListener, AutoClos
         if (!isCurrent(known)) {
             return;
         }
-        var unused = leader.submit((state, wallMs) ->
-                        isCurrent(known) ? endOf(state, save, wallMs, failure, rows, bytes) : Decision.reply(false))
+        var unused = leader.submit((state, wallMs) -> isCurrent(known)
+                        ? endOf(state, save, leader.clock().laterMs(), failure, rows, bytes)
+                        : Decision.reply(false))
                 .exceptionally(refused -> {
                     LOG.warn(
                             "app {}: the end of checkpoint {} is not recorded yet",

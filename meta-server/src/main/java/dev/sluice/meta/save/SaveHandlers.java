@@ -98,7 +98,8 @@ public final class SaveHandlers {
                     Place place = place(stores, request.getPlace(), request.getProviderType(), request.getBackupPath());
                     return new Target(place, stores.require(place.provider()));
                 },
-                target -> leader.submit((state, wallMs) -> decide(state, wallMs, request, target.place, target.store)),
+                target -> leader.submit((state, wallMs) ->
+                        decide(state, leader.clock().laterMs(), request, target.place, target.store)),
                 SaveHandlers::started);
     }
 

@@ -50,7 +50,11 @@ public final class ScheduleDriver implements StateListener {
             return;
         }
         loop.schedule(LOOK_MS, () -> look(term));
+        if (leader.clock().awaitsHeartbeat()) {
+            return;
+        }
         MetaState state = leader.state();
+        unreadable.removeIf(state::isExpired);
         for (AppCheckpoints checkpoints : state.appCheckpoints()) {
             look(state, checkpoints.appId());
         }
@@ -58,7 +62,7 @@ public final class ScheduleDriver implements StateListener {
 
     private void look(MetaState state, int appId) {
         try {
-            if (ScheduleRules.next(state, appId, loop.wallMs()).isPresent()) {
+            if (ScheduleRules.next(state, appId, leader.clock().laterMs()).isPresent()) {
                 begin(appId);
             }
         } catch (DateTimeException e) {
@@ -72,7 +76,8 @@ public final class ScheduleDriver implements StateListener {
 
     private void begin(int appId) {
         // Decided anew, since another one may be on its way into the journal.
-        Command<Boolean> command = (state, wallMs) -> ScheduleRules.next(state, appId, wallMs)
+        Command<Boolean> command = (state, wallMs) -> ScheduleRules.next(
+                        state, appId, leader.clock().laterMs())
                 .map(save -> Decision.record(true, new SaveStarted(save)))
                 .orElseGet(() -> Decision.reply(false));
         var unused = leader.submit(command).whenComplete((hasBegun, refused) -> {

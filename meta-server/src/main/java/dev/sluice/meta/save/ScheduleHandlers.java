@@ -7,7 +7,6 @@ import dev.sluice.bulkload.store.BlockStores.Place;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.common.time.Clock;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
@@ -33,15 +32,12 @@ import java.util.function.Function;
 /** Answers what clients want of the schedules of checkpoints: set, change, show, remove. */
 public final class ScheduleHandlers {
     private final MetaLeader leader;
-    private final Clock clock;
     private final BlockStores stores;
     private final Function<String, ? extends Executor> storeThreads;
 
     /** @param storeThreads run what waits for the store of that name */
-    public ScheduleHandlers(
-            MetaLeader leader, Clock clock, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+    public ScheduleHandlers(MetaLeader leader, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
         this.leader = leader;
-        this.clock = clock;
         this.stores = stores;
         this.storeThreads = storeThreads;
     }
@@ -122,7 +118,7 @@ public final class ScheduleHandlers {
         if (!name.isEmpty() && state.findApp(name).isEmpty()) {
             return queried(ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + name + "'", List.of());
         }
-        long wallMs = clock.wallMs();
+        long wallMs = leader.clock().laterMs();
         return queried(
                 ErrorCode.ERR_OK,
                 "",
@@ -150,7 +146,7 @@ public final class ScheduleHandlers {
                 .setOff(schedule.isOff())
                 .setPolicy(schedule.policy())
                 .setWaitsFor(ScheduleRules.waitsFor(state, checkpoints, wallMs).orElse(""));
-        checkpoints.dueAtMs(state.findSave(checkpoints.appId())).ifPresent(described::setNextMs);
+        checkpoints.asOf(wallMs).dueAtMs(state.findSave(checkpoints.appId())).ifPresent(described::setNextMs);
         return described;
     }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.meta.save;
 
 import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.MetaState;
@@ -11,16 +12,13 @@ import java.util.OptionalLong;
 
 /** Which checkpoints schedules want now. Decides and does nothing. */
 final class ScheduleRules {
-    /** Clocks of meta servers may differ by so much. */
-    private static final long CLOCKS_MS_MAX = 60_000;
-
     private ScheduleRules() {}
 
     /** True if the schedule of the app wants one, whether it can begin or not. */
     static boolean isDue(MetaState state, AppCheckpoints checkpoints, long wallMs) {
-        OptionalLong dueMs = checkpoints.dueAtMs(state.findSave(checkpoints.appId()));
+        OptionalLong dueMs = checkpoints.asOf(wallMs).dueAtMs(state.findSave(checkpoints.appId()));
         // A clock that was ahead when the last one began must not silence the schedule until then.
-        boolean wasAhead = checkpoints.takenAtMs() > wallMs + CLOCKS_MS_MAX;
+        boolean wasAhead = ClockTolerance.isInFuture(checkpoints.takenAtMs(), wallMs);
         return dueMs.isPresent() && (wasAhead || dueMs.getAsLong() <= wallMs);
     }
 

@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import dev.sluice.common.time.ClockTolerance;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -60,6 +61,13 @@ public record AppCheckpoints(
         boolean hasFailed = last.filter(save -> save.isScheduled() && save.hasFailed() && save.startedAtMs() >= sinceMs)
                 .isPresent();
         return OptionalLong.of(hasFailed ? Math.min(nextMs, last.get().endedAtMs() + RETRY_MS) : nextMs);
+    }
+
+    /** A schedule that was set by a clock that was ahead counts as set long ago, so that it does not wait for that time. */
+    public AppCheckpoints asOf(long wallMs) {
+        return schedule != null && ClockTolerance.isInFuture(schedule.sinceMs(), wallMs)
+                ? new AppCheckpoints(appId, made, schedule.since(0), takenAtMs)
+                : this;
     }
 
     AppCheckpoints with(Checkpoint checkpoint) {

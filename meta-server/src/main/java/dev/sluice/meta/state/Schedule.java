@@ -22,6 +22,10 @@ public record Schedule(
         long keepMs,
         boolean isOff,
         String policy) {
+    Schedule since(long ms) {
+        return new Schedule(provider, root, place, times, ms, keep, keepMs, isOff, policy);
+    }
+
     /** @param takenAtMs when the last one was begun; 0: there was none */
     long nextAfter(long takenAtMs) {
         if (times.everyMs() > 0) {

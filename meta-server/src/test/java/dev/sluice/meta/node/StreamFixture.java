@@ -177,7 +177,7 @@ abstract class StreamFixture {
         }
 
         void beat() {
-            up.onFrame(new NodeStreamUp().setBeat(new Beat(++sequence)));
+            up.onFrame(new NodeStreamUp().setBeat(new Beat(++sequence).setWallMs(time.wallMs())));
             time.runDue();
         }
 

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.common.HostPort;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.AppRecord.AppExpired;
 import dev.sluice.meta.state.AppRecord.AppRenamed;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
@@ -22,11 +26,13 @@ import dev.sluice.meta.state.SaveRecord.SaveEnded;
 import dev.sluice.meta.state.SaveRecord.ScheduleSet;
 import dev.sluice.meta.state.Schedule;
 import dev.sluice.meta.state.ScheduleTimes;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An app with a checkpoint every hour, of which one is kept, on a leader that changes. */
 final class CheckpointsByThemselvesTest {
@@ -40,14 +46,11 @@ final class CheckpointsByThemselvesTest {
         throw new AssertionError(failure);
     });
     private final CheckpointAges ages = new CheckpointAges(leader, time);
-    private final List<String> metered = new ArrayList<>();
 
     @BeforeEach
     void start() {
         leader.addListener(new ScheduleDriver(leader, time));
         leader.addListener(new RetentionDriver(leader, time, stores, name -> time::execute));
-        leader.addListener(ages);
-        ages.onFirst(app -> metered.add(app.name()));
         leader.start();
         journal.lead();
         time.runDue();
@@ -91,7 +94,7 @@ final class CheckpointsByThemselvesTest {
                     "/b/" + save.epoch() + "/users/bulk_load_info",
                     "{\"app_id\":0,\"app_name\":\"users\",\"partition_count\":1}");
         }
-        record(new SaveEnded(1, save.epoch(), time.wallMs(), "", 0, 0));
+        record(new SaveEnded(1, save.epoch(), leader.clock().laterMs(), "", 0, 0));
         return save.epoch();
     }
 
@@ -142,10 +145,54 @@ final class CheckpointsByThemselvesTest {
         assertThat(store.list("/b")).containsExactly(Long.toString(third));
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {-1_000 * HOUR, 1_000 * HOUR})
+    void aWrongClockOnTheLeaderDeletesNoCheckpointEarlyAndKeepsNoneForLong(long errorMs) throws Exception {
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 3 * HOUR, false, "")));
+        leader.clock().onHeartbeat(new HostPort("127.0.0.1", 34801), OptionalLong.of(time.wallMs()));
+        time.advance(2_000);
+        long first = complete(true);
+
+        time.stepWallClock(errorMs);
+        time.advance(HOUR + 2_000);
+        long second = complete(true);
+        time.advance(10_000);
+        assertThat(made()).containsExactly(first, second);
+        time.stepWallClock(-errorMs);
+        time.advance(HOUR);
+        long third = complete(true);
+        time.advance(10_000);
+        assertThat(made()).containsExactly(first, second, third);
+
+        time.advance(4 * HOUR);
+        assertThat(made()).containsExactly(third);
+    }
+
+    @Test
+    void aScheduleThatWasSetInTheFutureRunsAtItsInterval() throws Exception {
+        long futureMs = time.wallMs() + 1_000 * HOUR;
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), futureMs, 1, 0, false, "")));
+
+        time.advance(2_000);
+        long first = complete(true);
+        time.advance(HOUR / 2);
+        assertThat(last().epoch()).isEqualTo(first);
+    }
+
+    @Test
+    void theMetricOfAnExpiredAppIsRemoved() {
+        record(new AppDropped(1, 1, 2));
+        record(new AppExpired(1));
+
+        assertThat(ages.apps()).isEmpty();
+    }
+
     @Test
     void theMeterGrowsFromTheBeginningOfTheNewestCompleteOne() throws Exception {
         time.advance(2_000);
-        assertThat(metered).containsExactly("users");
+        assertThat(ages.apps()).extracting(App::name).containsExactly("users");
         assertThat(ages.seconds(1)).isEqualTo(2);
         time.advance(60_000);
         complete(true);
