@@ -232,7 +232,10 @@ final class Ledger {
         for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
             if (!hasExpired(row.getValue())) {
                 seen++;
-                if (!Arrays.equals(row.getValue(), saved.get(row.getKey()))) {
+                // No value here expires later, and a checkpoint clears timetags that no right clock has stamped.
+                byte[] value = saved.get(row.getKey());
+                if (value == null
+                        || !Arrays.equals(StoredValue.userData(row.getValue()), StoredValue.userData(value))) {
                     return false;
                 }
             }
