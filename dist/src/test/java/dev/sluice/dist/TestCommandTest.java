@@ -1,0 +1,129 @@
+package dev.sluice.dist;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code bin/sluice test} with a script in Maven's place, which prints its arguments and leaves a prepared report. */
+class TestCommandTest {
+    private static final String PASSED = "  <testcase name=\"passes\" classname=\"a.ATest\" time=\"0.1\"/>\n";
+    private static final String FAILED = """
+              <testcase name="fails" classname="a.ATest" time="0.1">
+                <failure message="no"><![CDATA[output that looks like a report:
+
+              <testcase name="other" classname="a.ATest"/>
+                <error message="no"/>
+            ]]></failure>
+              </testcase>
+            """;
+    private static final String SKIPPED = """
+              <testcase name="skips" classname="a.ATest" time="0.0">
+                <skipped/>
+              </testcase>
+            """;
+
+    @TempDir
+    private Path home;
+
+    private record Result(int code, List<String> lines) {
+        String lastLine() {
+            return lines.get(lines.size() - 1);
+        }
+
+        List<String> mavenArguments() {
+            return lines.stream()
+                    .filter(line -> line.startsWith("mvn "))
+                    .flatMap(line -> List.of(line.split(" ", -1)).stream())
+                    .toList();
+        }
+    }
+
+    @BeforeEach
+    void makeCheckout() throws IOException {
+        Files.copy(
+                Path.of("../bin/sluice"),
+                Files.createDirectories(home.resolve("bin")).resolve("sluice"));
+        Files.createFile(home.resolve("pom.xml"));
+        // The launcher finds these programs, and so installs nothing.
+        for (String program : List.of("ip", "unshare", "chromium", "faketime")) {
+            script(program, "");
+        }
+    }
+
+    @Test
+    void aFailedTestIsNamedAndCountedAndFailsTheCommand() throws Exception {
+        Result result = run(PASSED + FAILED + PASSED + SKIPPED, 0);
+
+        assertThat(result.lines).contains("FAILED a.ATest.fails", "SKIPPED a.ATest.skips");
+        assertThat(result.lastLine()).isEqualTo("2 passed, 1 failed, 1 skipped");
+        assertThat(result.code).isOne();
+    }
+
+    @Test
+    void theReportsOfAnEarlierRunDoNotCount() throws Exception {
+        Path reports = Files.createDirectories(home.resolve("bulkload/core/target/surefire-reports"));
+        Files.writeString(reports.resolve("TEST-old.xml"), FAILED);
+
+        Result result = run(PASSED, 0);
+
+        assertThat(result.lastLine()).isEqualTo("1 passed, 0 failed, 0 skipped");
+        assertThat(result.code).isZero();
+    }
+
+    @Test
+    void aBrokenBuildOrARunWithoutTestsFails() throws Exception {
+        Result broken = run(PASSED, 1);
+        assertThat(broken.lastLine()).isEqualTo("1 passed, 0 failed, 0 skipped");
+        assertThat(broken.code).isOne();
+
+        Result empty = run("", 0);
+        assertThat(empty.lastLine()).isEqualTo("0 passed, 0 failed, 0 skipped");
+        assertThat(empty.code).isOne();
+    }
+
+    @Test
+    void theOptionsSelectTestsSeedsAndTries() throws Exception {
+        assertThat(run(PASSED, 0).mavenArguments())
+                .contains("-DexcludedGroups=long")
+                .noneMatch(argument -> argument.contains("seed"));
+        assertThat(run(PASSED, 0, "--long", "--explore=7", "--tries=100", "-Dtest=ATest")
+                        .mavenArguments())
+                .contains("-Dgroups=long", "-Dsluice.seeds.first=7", "-Dsluice.tries.factor=100", "-Dtest=ATest")
+                .doesNotContain("-DexcludedGroups=long");
+        assertThat(run(PASSED, 0, "--explore").mavenArguments())
+                .anyMatch(argument -> argument.matches("-Dsluice\\.seeds\\.first=\\d+"));
+        assertThat(run(PASSED, 0, "--tries=0").lastLine()).contains("a factor from 1 to");
+    }
+
+    private Result run(String report, int mavenCode, String... arguments) throws Exception {
+        Files.writeString(home.resolve("report"), report);
+        script("mvn", """
+                echo "mvn $*"
+                mkdir -p common/target/surefire-reports
+                cp report common/target/surefire-reports/TEST-a.ATest.xml
+                exit""" + " " + mavenCode);
+        List<String> command = new ArrayList<>(List.of("bash", "bin/sluice", "test"));
+        command.addAll(List.of(arguments));
+        ProcessBuilder builder =
+                new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true);
+        builder.environment().put("PATH", home.resolve("bin") + ":" + System.getenv("PATH"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        Process process = builder.start();
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
+        return new Result(process.waitFor(), printed.lines().toList());
+    }
+
+    private void script(String name, String body) throws IOException {
+        Path script = Files.writeString(home.resolve("bin").resolve(name), "#!/bin/sh\n" + body + "\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+}
