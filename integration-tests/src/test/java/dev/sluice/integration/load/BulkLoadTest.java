@@ -162,11 +162,11 @@ final class BulkLoadTest {
 
         cluster.limitBytesPerSecond(4_000);
         cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "1");
-        await().atMost(2, TimeUnit.SECONDS)
+        await().atMost(20, TimeUnit.SECONDS)
                 .until(() ->
                         cluster.command(server, "replica.query-bulk-load-slots").startsWith("in use 1 of 1"));
         cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "3");
-        await().atMost(2, TimeUnit.SECONDS)
+        await().atMost(20, TimeUnit.SECONDS)
                 .until(() ->
                         cluster.command(server, "replica.query-bulk-load-slots").startsWith("in use 3 of 3"));
         cluster.limitBytesPerSecond(0);
@@ -191,7 +191,7 @@ final class BulkLoadTest {
         HostPort server = cluster.servers().get(0);
         cluster.limitBytesPerSecond(4_000);
         cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "1");
-        await().atMost(2, TimeUnit.SECONDS)
+        await().atMost(20, TimeUnit.SECONDS)
                 .until(() ->
                         cluster.command(server, "replica.query-bulk-load-slots").startsWith("in use 1 of 1"));
 

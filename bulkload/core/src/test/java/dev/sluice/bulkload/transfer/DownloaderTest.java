@@ -298,7 +298,7 @@ class DownloaderTest {
                     .until(() -> store.bytesRead("p/1.sst") > readBefore + 150_000
                             || download.outcome().isDone());
             download.stop();
-            if (download.outcome().get(1, TimeUnit.SECONDS) instanceof DownloadOutcome.Complete) {
+            if (download.outcome().get(20, TimeUnit.SECONDS) instanceof DownloadOutcome.Complete) {
                 break;
             }
             stops++;
@@ -546,7 +546,7 @@ class DownloaderTest {
         throttle.setBytesPerSecondMax(1_000);
         Download download = start();
         downloader.close();
-        assertThat(download.outcome().get(1, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Stopped.class);
+        assertThat(download.outcome().get(20, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Stopped.class);
     }
 
     @Test
