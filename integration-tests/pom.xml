@@ -78,4 +78,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The short tests end before the optimizing compiler has paid for itself. -->
+      <id>short-tests</id>
+      <activation><property><name>excludedGroups</name><value>long</value></property></activation>
+      <properties><test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseParallelGC -Xmx1g</test.jvm.args></properties>
+    </profile>
+  </profiles>
 </project>

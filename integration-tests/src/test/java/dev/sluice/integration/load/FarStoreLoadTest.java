@@ -32,10 +32,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** B.16: whole loads from stores that are servers of their own, which are killed and come back meanwhile. */
+@Tag("long")
 class FarStoreLoadTest {
     private static final String APP = "far";
     private static final String ROOT = "sets";

@@ -28,10 +28,12 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three meta servers and three replica servers under writes, while one of them ends or replicas move. */
+@Tag("long")
 final class MetaGroupTest {
     private static final String APP = "orders";
     private static final int PARTITIONS = 6;

@@ -25,11 +25,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The leader of three meta servers is replaced, and another loses its disk, while an administrator changes an app. */
+@Tag("long")
 final class MetaMembersTest {
     private static final String APP = "orders";
     private static final String ENV = "business.info";

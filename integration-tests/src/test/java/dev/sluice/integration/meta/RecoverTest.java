@@ -20,10 +20,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All meta servers lost their disks: the cluster comes back from what the replica servers hold. */
+@Tag("long")
 final class RecoverTest {
     private static final int REPLICAS = 3;
     private static final int PATIENCE_MS = 90_000;

@@ -8,11 +8,13 @@ import dev.sluice.common.HostPort;
 import dev.sluice.shell.ShellCommand;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** An operator takes a replica server away: SIGTERM, then {@code forget_node}. */
+@Tag("long")
 final class StoppedServerTest {
     /** Whoever waits for one of these does not get a write through in time. */
     private static final Map<String, String> LONG_WAITS =

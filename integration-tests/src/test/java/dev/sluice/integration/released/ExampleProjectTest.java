@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * libraries that the client's published POM names.
  */
 @Timeout(180)
+@Tag("long")
 final class ExampleProjectTest {
     private static final Path PROJECT = Path.of("..");
     /** Of Netty's modules each needs others. */

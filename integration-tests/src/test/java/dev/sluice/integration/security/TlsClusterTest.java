@@ -22,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster that is changed over to TLS while a client writes, as the manual says. */
 @Timeout(300)
+@Tag("long")
 class TlsClusterTest {
     private static final int SERVERS = 3;
     private static final ClientOptions PATIENT =

@@ -35,11 +35,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A cluster that is broken on purpose is found out by what its clients see: their histories have no explanation. */
 @ExtendWith(QuietServers.class)
+@Tag("long")
 final class BrokenClusterTest {
     private static final int SEEDS_MAX = 400;
     private static final long FAULTY_MS = 10_000;

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.simulation.SlippingEngines.Slip;
 import dev.sluice.integration.simulation.SlippingEngines.Slips;
 import dev.sluice.replica.engine.EngineFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** An engine that slips at one key is found out at the decree where it does, not at some later one, and not in the end. */
 @ExtendWith(QuietServers.class)
+@Tag("long")
 final class BrokenEngineTest {
     private static final int SEEDS_MAX = 200;
     private static final int SLIPS = 3;

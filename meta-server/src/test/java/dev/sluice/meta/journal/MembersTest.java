@@ -21,10 +21,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of a real group come and go while entries are proposed. */
+@Tag("long")
 class MembersTest {
     private static final long ELECTION_MS = 1_000;
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -26,10 +26,12 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three members in one process. Words to and from the one that is cut off wait where they are sent. */
+@Tag("long")
 class RatisJournalGroupTest extends JournalGroupContract {
     private static final String NONE = "";
     private static final long ELECTION_MS = 1_000;

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * B.9, B.10: whatever step a process dies at, the engine that is opened afterwards is what the twin says, and the replay of
  * the log takes it to the same end.
  */
+@Tag("long")
 final class EngineCrashTest {
     private static final Path TWIN = Path.of("/replica");
 

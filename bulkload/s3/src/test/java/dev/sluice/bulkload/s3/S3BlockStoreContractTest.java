@@ -11,9 +11,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every test has a prefix of its own in one bucket. */
+@Tag("long")
 class S3BlockStoreContractTest extends BlockStoreContract {
     @TempDir
     static Path directory;

@@ -40,11 +40,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** With a server that is killed and comes back with its files. */
+@Tag("long")
 class S3BlockStoreServerTest {
     private static final int PART_BYTES = 5 * 1024 * 1024;
     private static final int LARGE_BYTES = 12 * 1024 * 1024;

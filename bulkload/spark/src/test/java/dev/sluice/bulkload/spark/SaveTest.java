@@ -30,11 +30,13 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
 /** Sets that jobs write, as a load reads them. */
+@Tag("long")
 class SaveTest {
     private static final SparkSession SPARK = TestSession.SPARK;
 
