@@ -91,9 +91,9 @@ final class BehindTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS - 2);
     }
 
-    /** B.1, B.13: what RocksDB would refuse fails the load before the publish, with the reason. */
+    /** B.20: the rows of the first load are existing rows for the second. */
     @Test
-    void b13ASecondLoadBehindInTheSameRangeFailsBeforeThePublish() throws Exception {
+    void b20ASecondLoadBehindInTheSameRangeAddsOnlyItsNewKeys() throws Exception {
         cluster.create(app, PARTITIONS, ALLOWED);
         cluster.buildSet(app, PARTITIONS, ROWS, "first-");
         cluster.start(app, LoadMode.BEHIND);
@@ -101,14 +101,10 @@ final class BehindTest {
 
         cluster.buildSet(app, PARTITIONS, ROWS * 2, "second-");
         cluster.start(app, LoadMode.BEHIND);
-        assertThat(cluster.awaitEnd(app, BulkLoadStatus.BLS_FAILED).hint())
-                .contains("cannot be loaded behind", "an earlier load of mode behind");
-        assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS);
-
-        // The way that the reason names.
-        cluster.start(app, LoadMode.MERGE);
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
-        assertThat(cluster.get(app, LoadCluster.key(1))).isEqualTo("second-1");
+
+        assertThat(cluster.get(app, LoadCluster.key(1))).isEqualTo("first-1");
+        assertThat(cluster.get(app, LoadCluster.key(ROWS + 1))).isEqualTo("second-" + (ROWS + 1));
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS * 2);
     }
 

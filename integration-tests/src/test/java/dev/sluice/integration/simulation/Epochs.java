@@ -22,17 +22,14 @@ final class Epochs {
     private final Cluster cluster;
     private final Administrator administrator;
     private final Chance chance;
-    /** Rows from behind show in older epochs. */
-    private final boolean isExact;
 
     private long newest;
     private boolean stopped;
 
-    Epochs(Cluster cluster, Administrator administrator, boolean isExact) {
+    Epochs(Cluster cluster, Administrator administrator) {
         this.cluster = cluster;
         this.administrator = administrator;
         this.chance = cluster.chance().fork("epochs");
-        this.isExact = isExact;
     }
 
     void start() {
@@ -91,9 +88,7 @@ final class Epochs {
                         .failed(new AssertionError("epoch " + epoch + " is committed, and has not ended in " + gpid));
             }
             loads.put(cluster.ledger().publishedLoads(gpid, decree), gpid);
-            if (isExact) {
-                compare(gpid, epoch, decree);
-            }
+            compare(gpid, epoch, decree);
         }
         if (loads.size() != 1) {
             cluster.world()

@@ -80,7 +80,7 @@ final class NaiveReplay {
         }
         for (RowChange loaded : loads.apply(publish)) {
             if (publish.mode() == LoadMode.BEHIND) {
-                putBehind(loaded, StoredValue.expiryNow(publish.epoch()));
+                putBehind(loaded, StoredValue.expiryNow(publish.timeMs()));
             } else {
                 write(loaded);
             }

@@ -149,6 +149,11 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         }
 
         @Override
+        public Optional<String> findWaste() {
+            return engine.findWaste();
+        }
+
+        @Override
         public long compactionBytes(boolean rewritesLast) {
             return engine.compactionBytes(rewritesLast);
         }

@@ -57,7 +57,7 @@ final class Simulation {
         loads = new Loads(cluster, administrator, modes);
         compactions = new Compactions(cluster, administrator);
         saves = new Saves(cluster, administrator);
-        epochs = new Epochs(cluster, administrator, modes != Loads.Modes.MERGE_AND_BEHIND);
+        epochs = new Epochs(cluster, administrator);
     }
 
     Cluster cluster() {

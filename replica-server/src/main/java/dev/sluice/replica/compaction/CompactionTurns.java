@@ -5,7 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How many compactions that were asked for run at once on a node. Safe for use by several threads. */
+/** How many manual and automatic compactions run at once on a node. Safe for use by several threads. */
 public final class CompactionTurns {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionTurns.class);
 

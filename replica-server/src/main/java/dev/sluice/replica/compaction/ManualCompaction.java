@@ -68,6 +68,10 @@ public final class ManualCompaction {
         this.onFinished = onFinished;
     }
 
+    public boolean isRunning() {
+        return running;
+    }
+
     /** As of the last tick; any thread. */
     public CompactionView view() {
         return view;

@@ -112,6 +112,11 @@ final class Applier {
         return behind;
     }
 
+    /** True while mutations wait that will be applied without anyone's help. */
+    boolean hasBacklog() {
+        return !queue.isEmpty() && !stopped && !paused;
+    }
+
     /** Nothing is applied until {@link #resume}. */
     void pause() {
         paused = true;

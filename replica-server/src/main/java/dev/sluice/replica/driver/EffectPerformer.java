@@ -158,7 +158,12 @@ final class EffectPerformer implements Effect.Handler {
 
     @Override
     public void askToLearn(Effect.AskToLearn effect) {
-        pupil.ask(effect);
+        if (!applier.hasBacklog()) {
+            pupil.ask(effect);
+        } else {
+            // Only once the last batch is applied: behind a stalled engine, the whole log would pile up on the heap.
+            applier.afterwards(() -> pupil.ask(effect));
+        }
     }
 
     @Override

@@ -45,7 +45,6 @@ final class Flusher {
     private final MutationLog log;
     private final LongConsumer onDurable;
     private final Consumer<EngineException> onBroken;
-    private final Deque<Mark> marks = new ArrayDeque<>();
     /** What was appended and is not known to be flushed. */
     private final Deque<Mark> steps = new ArrayDeque<>();
 
@@ -63,6 +62,7 @@ final class Flusher {
     private long wanted;
 
     private long durable;
+    private boolean isTrimmedAtStart;
     private long notBeforeMs;
     /** The last flush did. */
     private boolean failed;
@@ -141,6 +141,11 @@ final class Flusher {
     }
 
     void onTick(Engine engine) {
+        if (!isTrimmedAtStart) {
+            // The last run may have ended before any flush of its own, and this one may never need a flush.
+            isTrimmedAtStart = true;
+            trimLog(engine.durableDecree());
+        }
         if (!steps.isEmpty() && loop.nowMs() >= lookAtMs) {
             lookAtMs = loop.nowMs() + LOOK_MS;
             takeFlushesOf(engine);
@@ -198,21 +203,22 @@ final class Flusher {
         }
         noteFlushed(bytes);
         durable = flushed;
-        marks.addLast(new Mark(flushed, bytes));
+        trimLog(flushed);
+        onDurable.accept(durable);
+    }
+
+    /** Keeps the reserve, as measured in the log itself, and whatever is not durable. */
+    private void trimLog(long durableDecree) {
         // A learner can have a checkpoint; a disk that is nearly full has nothing but this to give back.
-        long reserve = room.isUsedUp() ? -1 : settings.logReserveBytes();
-        long dropBefore = 0;
-        while (!marks.isEmpty() && appendedBytes - marks.peekFirst().bytes() > reserve) {
-            dropBefore = marks.removeFirst().decree() + 1;
-        }
-        if (dropBefore > 0) {
+        long reserveFrom = room.isUsedUp() ? Long.MAX_VALUE : log.startOfTail(settings.logReserveBytes());
+        long dropBefore = Math.min(reserveFrom, durableDecree + 1);
+        if (dropBefore > log.firstDecree()) {
             try {
-                truncate(Math.min(dropBefore, durable + 1));
+                truncate(dropBefore);
             } catch (LogException e) {
                 LOG.warn("{}: the log gives nothing back", gpid, e);
             }
         }
-        onDurable.accept(durable);
     }
 
     /** What learners are being taught from stays, until it is too much. */

@@ -63,7 +63,7 @@ public interface LoadHost extends ReplicaFacts {
     void reportChanged();
 
     /**
-     * Flushes and links ahead, so that the publish itself is short. Runs on the maintenance pool; {@code done} gets null, or
+     * Does the slow part of a publish ahead, see {@link dev.sluice.replica.engine.Engine#preparePublish}. Runs on the maintenance pool; {@code done} gets null, or
      * what went wrong. The publish is right without it.
      */
     void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done);

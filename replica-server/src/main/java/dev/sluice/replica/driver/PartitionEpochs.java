@@ -73,7 +73,9 @@ public final class PartitionEpochs {
         if (replica.isClosed()) {
             return;
         }
-        if (decree > rowsAheadTo) {
+        if (decree > rowsAheadTo && replica.role().name() == RoleName.LEARNER) {
+            slot.epochs().onLearned(epoch, slot.watched()::snapshot);
+        } else if (decree > rowsAheadTo) {
             slot.epochs().onEnded(epoch, slot.watched()::snapshot);
         }
         // What a new primary has taken over may end others: what is said never goes back.

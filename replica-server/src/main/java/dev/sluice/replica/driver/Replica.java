@@ -21,7 +21,6 @@ import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.traffic.RequestCounts;
-import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.PrepareReply;
@@ -496,9 +495,6 @@ public final class Replica implements Applier.Listener {
     @Override
     public void onPublished(Publish publish, long decree) {
         LOG.info("{}: published load {} at decree {}", gpid, publish.loadId(), decree);
-        if (publish.mode() == LoadMode.BEHIND) {
-            slot.epochs().onChangedBefore(publish.epoch());
-        }
         hooks.onPublished(publish, decree);
         // A flush that began in between may have said so before the publish was known here.
         if (!keeper.isClosed()) {

@@ -2,6 +2,8 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.compaction.AutomaticCompaction;
+import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.History;
@@ -25,6 +27,7 @@ final class Upkeep {
     private final ExpiredRows expiredRows;
     private final KeptGenerations keptGenerations;
     private final ManualCompaction compaction;
+    private final AutomaticCompaction automaticCompaction;
     private final PartitionSave save;
 
     /** @param onNews hears that there is something new to report */
@@ -58,17 +61,14 @@ final class Upkeep {
                 services.settings().expiry());
         this.keptGenerations = new KeptGenerations(
                 gpid, loop, clock, maintenance, progress, services.settings().retention());
+        CompactionSpace space = bytes -> services.disks()
+                .ledger(directory.engine())
+                .reserve(directory.engine(), bytes, 0)
+                .release();
         this.compaction = new ManualCompaction(
-                gpid,
-                loop,
-                services.compactions(),
-                bytes -> services.disks()
-                        .ledger(directory.engine())
-                        .reserve(directory.engine(), bytes, 0)
-                        .release(),
-                services.settings().compaction(),
-                onNews);
+                gpid, loop, services.compactions(), space, services.settings().compaction(), onNews);
         this.save = new PartitionSave(gpid, loop, directory.save(), services.saves(), clock, onNews);
+        this.automaticCompaction = new AutomaticCompaction(gpid, loop, maintenance, services.compactions(), space);
     }
 
     ManualCompaction compaction() {
@@ -91,7 +91,11 @@ final class Upkeep {
             if (!loads.rollsBack()) {
                 keptGenerations.onTick(slot.engine(), app.getEnvs());
             }
-            compaction.onTick(slot.watched(), app.getEnvs(), isMember(role) && !troubles.diskRefuses());
+            boolean mayCompact = isMember(role) && !troubles.diskRefuses();
+            compaction.onTick(slot.watched(), app.getEnvs(), mayCompact && !automaticCompaction.isRunning());
+            if (mayCompact && !compaction.isRunning()) {
+                automaticCompaction.onTick(slot.watched());
+            }
         }
         if (!isMember(role)) {
             save.onOrder(null, 0);

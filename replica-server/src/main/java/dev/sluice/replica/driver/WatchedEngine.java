@@ -151,6 +151,11 @@ final class WatchedEngine implements Engine {
     }
 
     @Override
+    public Optional<String> findWaste() {
+        return watch(engine::findWaste);
+    }
+
+    @Override
     public long compactionBytes(boolean rewritesLast) {
         return engine.compactionBytes(rewritesLast);
     }

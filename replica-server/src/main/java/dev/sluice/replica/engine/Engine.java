@@ -49,10 +49,12 @@ public interface Engine extends ReadableRows, AutoCloseable {
     long flush();
 
     /**
-     * Prepares a publish so that the critical step is short: hard-links the staged files beside the engine and reads their
-     * indexes and filters into its cache (if they say where they come from), or for {@code replace} fills a hidden
-     * generation with them, or for a rollback looks whether the generation is kept; then flushes, if the publish would have to. Runs on a maintenance pool, may be repeated, and may be left out (then
-     * {@link #publish} does it).
+     * Prepares a publish so that the critical step is short. For {@code merge} it links the staged files and caches their indexes,
+     * for {@code behind} it also filters them, for {@code replace} it fills a hidden generation, and for a rollback it checks that
+     * the generation is kept. Runs on a maintenance pool, may be repeated, and may be left out.
+     *
+     * <p>It promises no durability. It flushes only if the publish would otherwise have to: when rows or an earlier publish are not
+     * durable yet. Callers that need a durable decree use {@link #flush}.
      */
     void preparePublish(Publish publish, List<Path> stagedFiles);
 
@@ -65,8 +67,8 @@ public interface Engine extends ReadableRows, AutoCloseable {
     void publish(long decree, Publish publish, List<Path> stagedFiles);
 
     /**
-     * Why these files could not be published with mode {@code behind}: the engine does not allow it, or two of them, or one and
-     * what was loaded behind before, have keys in the same range. Empty if nothing stands against it; asked before the publish, when it is too late.
+     * Why these files cannot be loaded with mode {@code behind}: the engine does not allow it, or two of the files overlap. Empty if
+     * they can. The answer does not depend on the rows in the engine.
      */
     Optional<String> findBehindConflict(List<Path> stagedFiles);
 
@@ -100,13 +102,18 @@ public interface Engine extends ReadableRows, AutoCloseable {
     /**
      * Rewrites the rows of the current generation, level by level, so that what was overwritten or removed takes no space
      * and reads have fewer files to look into. May take hours; reads, writes and publishes go on beside it. Throws if
-     * it is cut short, by {@link #close} or by another generation that becomes current; a part of it may be done then. Rows that
-     * were loaded from behind, and what is above them, stay as they are: more can be loaded there.
+     * it is cut short, by {@link #close} or by another generation that becomes current; a part of it may be done then.
      *
      * @param targetLevel where the rows are to lie afterwards, from 1; {@link #ANY_LEVEL}: where they come to lie
-     * @param rewritesLast rows that lie in the lowest level already are rewritten too
+     * @param rewritesLast rows that lie in the lowest level already are rewritten too; many small files there are merged in any case
      */
     void compact(int targetLevel, boolean rewritesLast);
+
+    /**
+     * Why the current generation should be compacted: obsolete rows take too much of its space, or it has too many small files. Empty
+     * if it need not be. Reads at most one file, and remembers what it found there.
+     */
+    Optional<String> findWaste();
 
     /** For {@link #compact}. */
     int ANY_LEVEL = -1;

@@ -14,8 +14,7 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * From the first to the last key of a file, both included. RocksDB compares these where it takes no two files of a range, so
- * that a gap between rows does not help.
+ * From the first to the last key of a file, both included.
  *
  * @param of what a message calls the file
  */
@@ -61,9 +60,8 @@ record FileKeyRange(String of, byte[] first, byte[] last) {
             FileKeyRange one = sorted.get(i - 1);
             FileKeyRange next = sorted.get(i);
             if (Arrays.compareUnsigned(one.last, next.first) >= 0) {
-                return Optional.of(one + " and " + next
-                        + " have keys in the same range, of which RocksDB takes one file there; load them with mode merge or"
-                        + " replace");
+                return Optional.of(
+                        one + " and " + next + " have keys in the same range; load them with mode merge or replace");
             }
         }
         return Optional.empty();

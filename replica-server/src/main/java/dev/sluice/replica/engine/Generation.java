@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -19,6 +20,8 @@ final class Generation {
     private final ColumnFamilyHandle family;
     private final StallLimits stallLimits = new StallLimits();
     private final Pins pins;
+    /** Of the expired rows removed since the last compaction or the last start. */
+    private final AtomicLong expiredBytes = new AtomicLong();
 
     /** @param freed runs once, after the handle was closed */
     Generation(long id, ColumnFamilyHandle family, Runnable freed) {
@@ -41,6 +44,15 @@ final class Generation {
 
     Pins pins() {
         return pins;
+    }
+
+    long expiredBytes() {
+        return expiredBytes.get();
+    }
+
+    /** @param bytes negative once a compaction has reclaimed them */
+    void addExpiredBytes(long bytes) {
+        expiredBytes.addAndGet(bytes);
     }
 
     void liftStallLimitsFor(RocksDB db, List<Path> files) throws RocksDBException, IOException {

@@ -1,9 +1,9 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.StepListener.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
-import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +11,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Ingestion {
     private static final Logger LOG = LoggerFactory.getLogger(Ingestion.class);
+
+    static final String BEHIND_NOT_ALLOWED = "the replica was made without app env rocksdb.allow_ingest_behind=true";
 
     private final Path directory;
     private final RocksDatabase database;
@@ -32,18 +33,16 @@ final class Ingestion {
     /** Filled and not published: nobody reads it. */
     private @Nullable Hidden hidden;
 
-    /** Of the load from behind that is prepared, or is being prepared, until the next publish; null if there is none. */
-    private volatile @Nullable ExpiredCover cover;
+    /** Of the load of mode behind that is prepared, or is being prepared, until the next publish; null if there is none. */
+    private volatile @Nullable BehindFilter filter;
 
     /**
-     * A publish whose files are ready.
+     * A merge whose files are ready.
      *
      * @param links to ingest; empty if there is nothing to ingest, or it is there
-     * @param ranges of those that have rows
      * @param rows in all staged files
      */
-    private record Prepared(
-            long loadId, List<Path> stagedFiles, List<Path> links, List<FileKeyRange> ranges, long rows) {}
+    private record Prepared(long loadId, List<Path> stagedFiles, List<Path> links, long rows) {}
 
     /** A generation that holds the staged files of a load. */
     private record Hidden(Generation generation, List<Path> stagedFiles) {}
@@ -63,31 +62,22 @@ final class Ingestion {
             case MERGE -> {
                 return !link(publish, staged).links().isEmpty();
             }
-            case BEHIND -> {
-                link(publish, staged);
-                coverOf(publish, staged);
-            }
+            case BEHIND -> filter(publish, staged);
             case REPLACE -> fill(publish, staged);
             case ROLLBACK -> generations.require(publish.rollbackTo());
         }
         return false;
     }
 
-    /**
-     * Makes the load's rows ready under the generation that is current once it is published.
-     *
-     * @param batch gets what has to become visible with them
-     */
-    Generation take(Publish publish, List<Path> staged, WriteBatch batch) throws RocksDBException {
+    /** Makes the load's rows ready under the generation that is current once it is published. */
+    Generation take(Publish publish, List<Path> staged) throws RocksDBException {
         Generation next = switch (publish.mode()) {
-            case MERGE, BEHIND -> ingest(publish, staged);
+            case MERGE -> ingestIntoCurrent(publish, link(publish, staged).links());
+            case BEHIND -> ingestBehind(publish, staged);
             case REPLACE -> fill(publish, staged);
             case ROLLBACK -> generations.require(publish.rollbackTo());
         };
-        if (publish.mode() == LoadMode.BEHIND) {
-            uncover(batch, publish, staged);
-        }
-        cover = null; // found in rows that are not those of the next load
+        filter = null; // it has compared with rows that are no longer current
         return next;
     }
 
@@ -98,9 +88,9 @@ final class Ingestion {
 
     /** Rows are written while a load from behind may be on its way; by the thread that applies them. */
     void onWritten(List<RowChange> rows) {
-        ExpiredCover watching = cover;
+        BehindFilter watching = filter;
         if (watching != null) {
-            rows.forEach(row -> watching.onWritten(row.key(), row.value()));
+            rows.forEach(row -> watching.onWritten(row.key()));
         }
     }
 
@@ -111,13 +101,13 @@ final class Ingestion {
                 && ready.stagedFiles().equals(staged)) {
             return ready;
         }
-        prepared = null; // its links go away
         try {
             boolean there = IngestLinks.anyIsLive(staged, liveFiles());
-            List<Path> linked = there ? List.of() : links.link(staged);
+            List<Path> linked = relink(there ? List.of() : staged);
             // An ingest opens every file, with index and filter: if the file has an identity, they are in the cache
             // now.
-            ready = new Prepared(publish.loadId(), List.copyOf(staged), linked, rangesOf(linked), rowsOf(staged));
+            rangesOf(linked);
+            ready = new Prepared(publish.loadId(), List.copyOf(staged), linked, rowsOf(staged));
         } catch (IOException | RocksDBException e) {
             throw RocksEngine.failure(
                     directory, "the staged files of load " + publish.loadId() + " cannot be linked and read", e);
@@ -125,6 +115,13 @@ final class Ingestion {
         prepared = ready;
         steps.reached(Step.LINKED);
         return ready;
+    }
+
+    /** Replaces the links of whatever was prepared before. */
+    private List<Path> relink(List<Path> staged) throws IOException {
+        prepared = null;
+        filter = null;
+        return links.link(staged);
     }
 
     private long rowsOf(List<Path> files) throws RocksDBException, IOException {
@@ -136,9 +133,16 @@ final class Ingestion {
     }
 
     /** Rows that the load brings into the generation that is current; 0 if it makes another one current. */
-    long rowsAdded(Publish publish, List<Path> staged) {
-        boolean isAdded = publish.mode() == LoadMode.MERGE || publish.mode() == LoadMode.BEHIND;
-        return isAdded ? link(publish, staged).rows() : 0;
+    long rowsAdded(Publish publish, List<Path> staged) throws RocksDBException {
+        try {
+            return switch (publish.mode()) {
+                case MERGE -> link(publish, staged).rows();
+                case BEHIND -> rowsOf(staged);
+                case REPLACE, ROLLBACK -> 0;
+            };
+        } catch (IOException e) {
+            throw RocksEngine.failure(directory, "the files of load " + publish.loadId() + " cannot be read", e);
+        }
     }
 
     /** Of those files that have rows. */
@@ -150,31 +154,46 @@ final class Ingestion {
         return ranges;
     }
 
-    /** What of the load an expired row would hide; looks for it if that was not done before. */
-    private ExpiredCover coverOf(Publish publish, List<Path> staged) throws RocksDBException {
-        ExpiredCover known = cover;
-        if (known == null || !known.isOf(publish.loadId(), staged)) {
-            known = new ExpiredCover(publish.loadId(), publish.epoch(), staged);
-            // First: what is written from here on is heard, what was written before is found.
-            cover = known;
-            boolean found = false;
-            try {
-                known.find(database.db(), generations.current().family());
-                found = true;
-            } finally {
-                if (!found) {
-                    cover = null; // half of them would be worse than none: the publish looks again
-                }
+    /** Filters the load, unless an earlier result still holds. */
+    private BehindFilter filter(Publish publish, List<Path> staged) throws RocksDBException {
+        int expiryNow = StoredValue.expiryNow(publish.timeMs());
+        BehindFilter known = filter;
+        if (known != null && known.isValidFor(publish.loadId(), staged, expiryNow)) {
+            return known;
+        }
+        if (!database.allowsBehind()) {
+            throw new EngineException(directory + ": load " + publish.loadId() + ": " + BEHIND_NOT_ALLOWED);
+        }
+        boolean isComplete = false;
+        try {
+            List<Path> linked = relink(staged);
+            BehindFilter made =
+                    new BehindFilter(database, generations.current().family(), publish.loadId(), staged, expiryNow);
+            // Before it runs: it hears of later writes, and its snapshot has the earlier ones.
+            filter = made;
+            made.run(linked);
+            isComplete = true;
+            steps.reached(Step.LINKED);
+            return made;
+        } catch (IOException e) {
+            throw RocksEngine.failure(
+                    directory, "the staged files of load " + publish.loadId() + " cannot be linked and filtered", e);
+        } finally {
+            if (!isComplete) {
+                filter = null;
             }
         }
-        return known;
     }
 
-    private void uncover(WriteBatch batch, Publish publish, List<Path> staged) throws RocksDBException {
-        int rows = coverOf(publish, staged)
-                .uncover(batch, database.db(), generations.current().family(), database.readOptions());
-        if (rows > 0) {
-            LOG.info("{}: load {}: {} rows take the place of expired ones", directory, publish.loadId(), rows);
+    private Generation ingestBehind(Publish publish, List<Path> staged) throws RocksDBException {
+        try {
+            List<Path> files = filter(publish, staged).filesToIngest(StoredValue.expiryNow(publish.timeMs()));
+            ingestIntoCurrent(publish, files);
+            // Links to the files that were copied would hold their space.
+            relink(List.of());
+            return generations.current();
+        } catch (IOException e) {
+            throw RocksEngine.failure(directory, "the files of load " + publish.loadId() + " cannot be filtered", e);
         }
     }
 
@@ -189,7 +208,7 @@ final class Ingestion {
         dropHidden();
         List<Path> linked;
         try {
-            linked = links.link(staged);
+            linked = relink(staged);
         } catch (IOException e) {
             throw RocksEngine.failure(
                     directory, "the staged files of load " + publish.loadId() + " cannot be linked", e);
@@ -202,7 +221,7 @@ final class Ingestion {
         if (!linked.isEmpty()) {
             // Files that overlap each other are levels above one another.
             liftStallLimitsFor(next, publish, linked);
-            ingest(next, linked, false);
+            ingest(next, linked);
         }
         LOG.info("{}: load {}: {} files make a new generation", directory, publish.loadId(), linked.size());
         steps.reached(Step.INGESTED);
@@ -234,58 +253,28 @@ final class Ingestion {
         }
     }
 
-    private Generation ingest(Publish publish, List<Path> staged) throws RocksDBException {
-        Prepared ready = link(publish, staged);
-        if (publish.mode() == LoadMode.MERGE && !ready.links().isEmpty()) {
+    private Generation ingestIntoCurrent(Publish publish, List<Path> files) throws RocksDBException {
+        Generation current = generations.current();
+        if (!files.isEmpty()) {
             // A flush since it was prepared may have set them again.
-            liftStallLimitsFor(generations.current(), publish, ready.links());
+            liftStallLimitsFor(current, publish, files);
         }
         steps.reached(Step.BEFORE_INGEST);
-        if (!ready.links().isEmpty()) {
-            if (publish.mode() == LoadMode.MERGE && database.allowsBehind()) {
-                keepFromLastLevel(ready.ranges());
-            }
-            ingest(generations.current(), ready.links(), publish.mode() == LoadMode.BEHIND);
+        if (!files.isEmpty()) {
+            ingest(current, files);
         }
-        LOG.info(
-                "{}: load {}: {} of {} files ingested",
-                directory,
-                publish.loadId(),
-                ready.links().size(),
-                staged.size());
+        LOG.info("{}: load {}: {} files ingested", directory, publish.loadId(), files.size());
         steps.reached(Step.INGESTED);
         // The links were moved away.
         prepared = null;
-        return generations.current();
+        filter = null;
+        return current;
     }
 
-    /**
-     * RocksDB puts a file where nothing is into the last level, where rows from behind would have no place below it any more. So
-     * that something is there, the first row of each file is written once more as it is.
-     */
-    private void keepFromLastLevel(List<FileKeyRange> ranges) throws RocksDBException {
-        try (WriteBatch batch = new WriteBatch()) {
-            for (FileKeyRange range : ranges) {
-                writeAsItIs(batch, range.first());
-            }
-            database.write(batch);
-        }
-    }
-
-    private void writeAsItIs(WriteBatch batch, byte[] key) throws RocksDBException {
-        byte @Nullable [] value = database.db().get(generations.current().family(), database.readOptions(), key);
-        if (value == null) {
-            batch.delete(generations.current().family(), key);
-        } else {
-            batch.put(generations.current().family(), key, value);
-        }
-    }
-
-    private void ingest(Generation target, List<Path> linked, boolean behind) throws RocksDBException {
+    private void ingest(Generation target, List<Path> linked) throws RocksDBException {
         // Never with write_global_seqno: it would write into the staged files.
         try (IngestExternalFileOptions options = new IngestExternalFileOptions()
                 .setMoveFiles(true)
-                .setIngestBehind(behind)
                 .setSnapshotConsistency(true)
                 .setAllowGlobalSeqNo(true)
                 .setAllowBlockingFlush(true)

@@ -47,10 +47,13 @@ final class LevelCompaction {
                         .count()
                 <= 1;
         long level0 = sum(files, level -> level == 0);
-        boolean isDone = isOneLevel && level0 == 0 && !rewritesLast;
-        return isDone || files.stream().anyMatch(this::isBehind)
-                ? 0
-                : level0 + Math.min(sum(files, level -> level > 0), database.pieceBytes());
+        boolean isDone = isOneLevel && level0 == 0 && !rewritesLast && !isFragmented(files);
+        return isDone ? 0 : level0 + Math.min(sum(files, level -> level > 0), database.pieceBytes());
+    }
+
+    /** RocksDB moves files that overlap nothing down as they are, however small. */
+    private static boolean isFragmented(List<LiveFileMetaData> files) {
+        return Waste.isFragmented(files.size(), sum(files, level -> true));
     }
 
     private static long sum(List<LiveFileMetaData> files, IntPredicate levels) {
@@ -71,6 +74,7 @@ final class LevelCompaction {
      */
     void compact(Generation target, BooleanSupplier isCurrent, int targetLevel, boolean rewritesLast)
             throws RocksDBException {
+        boolean isForced = rewritesLast || isFragmented(database.filesOf(target.family()));
         try (CompactRangeOptions options = new CompactRangeOptions()
                 // Else no other compaction of this engine runs, and level 0 fills up.
                 .setExclusiveManualCompaction(false)
@@ -78,21 +82,20 @@ final class LevelCompaction {
                 // Else RocksDB does not look at it later.
                 .setCanceled(false)
                 .setBottommostLevelCompaction(
-                        rewritesLast ? BottommostLevelCompaction.kForce : BottommostLevelCompaction.kSkip)) {
+                        isForced ? BottommostLevelCompaction.kForceOptimized : BottommostLevelCompaction.kSkip)) {
             if (targetLevel != Engine.ANY_LEVEL) {
-                options.setChangeLevel(true).setTargetLevel(Math.min(targetLevel, highestLevel()));
+                options.setChangeLevel(true).setTargetLevel(Math.min(targetLevel, database.lastLevel()));
             }
-            if (begin(target, isCurrent, options)) {
-                try {
-                    database.db().compactRange(target.family(), null, null, options);
-                } catch (RocksDBException e) {
-                    if (!isOnlyMissingTheLevel(e, targetLevel)) {
-                        throw e;
-                    }
-                    LOG.warn("{}: compacted, but not moved to level {}: {}", directory, targetLevel, e.getMessage());
-                } finally {
-                    end();
+            begin(target, isCurrent, options);
+            try {
+                database.db().compactRange(target.family(), null, null, options);
+            } catch (RocksDBException e) {
+                if (!isOnlyMissingTheLevel(e, targetLevel)) {
+                    throw e;
                 }
+                LOG.warn("{}: compacted, but not moved to level {}: {}", directory, targetLevel, e.getMessage());
+            } finally {
+                end();
             }
         }
     }
@@ -111,22 +114,13 @@ final class LevelCompaction {
         }
     }
 
-    /** False if there are rows that it must not touch. */
-    private boolean begin(Generation target, BooleanSupplier isCurrent, CompactRangeOptions options)
-            throws RocksDBException {
+    private void begin(Generation target, BooleanSupplier isCurrent, CompactRangeOptions options) {
         publishing.lock();
         try {
             if (!isCurrent.getAsBoolean()) {
                 throw notCurrent(directory, target);
             }
-            if (database.filesOf(target.family()).stream().anyMatch(this::isBehind)) {
-                LOG.warn(
-                        "{}: not compacted: rows that were loaded behind keep the last level for themselves",
-                        directory);
-                return false;
-            }
             register(options);
-            return true;
         } finally {
             publishing.unlock();
         }
@@ -141,15 +135,6 @@ final class LevelCompaction {
 
     private synchronized void end() {
         running = null;
-    }
-
-    /** Below them is the level for loads from behind. */
-    private int highestLevel() {
-        return database.allowsBehind() ? database.lastLevel() - 1 : database.lastLevel();
-    }
-
-    private boolean isBehind(LiveFileMetaData file) {
-        return database.allowsBehind() && file.level() == database.lastLevel();
     }
 
     /** RocksDB moves the result to a level last, and does not if there are rows on the way. */

@@ -267,13 +267,18 @@ final class RocksDatabase implements AutoCloseable {
         return settings.database().allowIngestBehind();
     }
 
-    /** What a compaction below level 0 takes at a time, about; RocksDB takes 25 files if nothing else is set. */
+    /** What a compaction below level 0 takes at a time, about. */
     long pieceBytes() {
-        long set = settings.rows().maxCompactionBytes();
-        return set > 0 ? set : 25 * settings.rows().targetFileSizeBase();
+        return settings.rows().maxCompactionBytes();
     }
 
-    /** Where files that are loaded behind lie, alone if that is allowed. */
+    /** The sequence number of the oldest open snapshot; {@link Long#MAX_VALUE} if there is none. */
+    long oldestSnapshotSequence() throws RocksDBException {
+        return db.getLongProperty("rocksdb.num-snapshots") == 0
+                ? Long.MAX_VALUE
+                : db.getLongProperty("rocksdb.oldest-snapshot-sequence");
+    }
+
     int lastLevel() {
         return settings.rows().numLevels() - 1;
     }
@@ -281,6 +286,16 @@ final class RocksDatabase implements AutoCloseable {
     /** To read a file that is none of the database: with its cache, if that can tell the file's blocks from those of others. */
     Options fileOptions(Path file) throws IOException {
         return FileIdentity.isIn(file) ? settings.files() : settings.filesWithoutIdentity();
+    }
+
+    /** To read any file without the block cache. */
+    Options uncachedFileOptions() {
+        return settings.filesWithoutIdentity();
+    }
+
+    /** To write a file like those of the rows. */
+    Options newFileOptions() {
+        return settings.files();
     }
 
     /** Fails with status {@code Incomplete} where a block is not in the cache. */

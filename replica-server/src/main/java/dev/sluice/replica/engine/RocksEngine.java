@@ -5,7 +5,6 @@ import dev.sluice.replica.engine.RocksDatabase.Fact;
 import dev.sluice.replica.engine.StepListener.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
-import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +15,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -38,6 +36,7 @@ final class RocksEngine implements Engine {
     private final LevelCompaction compaction;
     private final Generations generations;
     private final Ingestion ingestion;
+    private final WasteSurvey waste;
     /** Of what works on more than one generation: all of their handles stay until the last of it has ended. */
     private final Pins works;
 
@@ -64,6 +63,7 @@ final class RocksEngine implements Engine {
         lastCompaction = new CompactionMark(database.read(Fact.COMPACTED_FOR), database.read(Fact.COMPACTED_AT));
         generations = new Generations(directory, database, publishedLoadId);
         ingestion = new Ingestion(directory, database, generations, steps);
+        waste = new WasteSurvey(database);
         works = new Pins(generations::close);
         generations.current().liftStallLimitsIfCrowded(database.db());
     }
@@ -166,6 +166,7 @@ final class RocksEngine implements Engine {
         Generation target = generations.pinCurrent();
         try (WriteBatch batch = new WriteBatch()) {
             int removed = 0;
+            long freedBytes = 0;
             for (byte[] key : keys) {
                 byte @Nullable [] value = database.db().get(target.family(), database.readOptions(), key);
                 if (value == null || !StoredValue.hasExpired(value, expiryNow)) {
@@ -174,14 +175,17 @@ final class RocksEngine implements Engine {
                 if (!database.allowsBehind()) {
                     batch.delete(target.family(), key);
                     removed++;
+                    freedBytes += key.length + value.length;
                 } else if (value.length > StoredValue.HEADER_BYTES) {
                     // Not the same as a row that was removed: a row from behind may take its place.
                     batch.put(target.family(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
                     removed++;
+                    freedBytes += value.length - StoredValue.HEADER_BYTES;
                 }
             }
             if (removed > 0) {
                 database.writeWithoutWaiting(batch);
+                target.addExpiredBytes(freedBytes);
             }
             return removed;
         } catch (RocksDBException e) {
@@ -278,14 +282,11 @@ final class RocksEngine implements Engine {
                         writes += ingestion.rowsAdded(publish, staged);
                         database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
                     }
-                    if (publish.mode() == LoadMode.BEHIND) {
-                        compaction.cut(); // lest it takes rows to the level that is for those that come now
-                    }
                     if (database.readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId) {
                         // Else a crash could apply the load before this one again, above it.
                         database.flush();
                     }
-                    next = ingestion.take(publish, staged, batch);
+                    next = ingestion.take(publish, staged);
                     database.put(batch, Fact.PUBLISHED_LOAD, publish.loadId());
                     database.put(batch, Fact.EPOCH, Math.max(epoch, publish.epoch()));
                     if (next.id() != generations.current().id()) {
@@ -320,19 +321,11 @@ final class RocksEngine implements Engine {
         Generation target = generations.pinCurrent();
         try {
             if (!database.allowsBehind()) {
-                return Optional.of("the replica was made without app env rocksdb.allow_ingest_behind=true");
+                return Optional.of(Ingestion.BEHIND_NOT_ALLOWED);
             }
-            List<FileKeyRange> ranges = new ArrayList<>();
-            for (LiveFileMetaData file : database.filesOf(target.family())) {
-                if (file.level() == database.lastLevel()) {
-                    ranges.add(
-                            new FileKeyRange("an earlier load of mode behind", file.smallestKey(), file.largestKey()));
-                }
-            }
-            ranges.addAll(ingestion.rangesOf(staged));
-            return FileKeyRange.findOverlap(ranges);
+            return FileKeyRange.findOverlap(ingestion.rangesOf(staged));
         } catch (IOException | RocksDBException e) {
-            throw failure(directory, "its files cannot be compared with staged ones", e);
+            throw failure(directory, "the staged files cannot be read", e);
         } finally {
             target.pins().unpin();
         }
@@ -456,6 +449,7 @@ final class RocksEngine implements Engine {
         try {
             Generation target = generations.pinCurrent();
             try {
+                long expiredBytes = target.expiredBytes();
                 flush();
                 // While one level is rewritten, level 0 may fill with what clients write meanwhile.
                 target.holdStallLimits(database.db());
@@ -467,6 +461,7 @@ final class RocksEngine implements Engine {
                 if (target != generations.current()) {
                     throw LevelCompaction.notCurrent(directory, target);
                 }
+                target.addExpiredBytes(-expiredBytes);
             } finally {
                 target.pins().unpin();
             }
@@ -474,6 +469,18 @@ final class RocksEngine implements Engine {
             throw failure(directory, "it cannot be compacted", e);
         } finally {
             works.unpin();
+        }
+    }
+
+    @Override
+    public Optional<String> findWaste() {
+        Generation target = generations.pinCurrent();
+        try {
+            return waste.findWaste(target);
+        } catch (RocksDBException e) {
+            throw failure(directory, "its files cannot be examined", e);
+        } finally {
+            target.pins().unpin();
         }
     }
 

@@ -2,6 +2,7 @@ package dev.sluice.replica.engine;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
@@ -22,6 +23,15 @@ import org.rocksdb.WriteBufferManager;
 final class RocksSettings implements AutoCloseable {
     /** From here on RocksDB compacts level 0. */
     static final int LEVEL0_COMPACTION_FILES = 4;
+
+    /** The size of the files that a compaction writes. */
+    static final long TARGET_FILE_BYTES = 64L << 20;
+
+    /**
+     * Files above the last level are compacted down after this time, however small. That reclaims what {@link Waste} cannot see,
+     * such as a few large rows under their tombstones.
+     */
+    private static final long FILE_AGE_SECONDS_MAX = TimeUnit.DAYS.toSeconds(7);
 
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final int BLOCK_BYTES = 16 << 10;
@@ -59,9 +69,16 @@ final class RocksSettings implements AutoCloseable {
                 .setMaxFileOpeningThreads(1)
                 .setBytesPerSync(1 << 20)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+                // By default the info log is never rolled, and the manifest only at 1 GiB: per replica.
+                .setMaxLogFileSize(1 << 20)
+                .setLogFileTimeToRoll(0)
                 .setKeepLogFileNum(2)
+                .setMaxManifestFileSize(1 << 20)
+                .setManifestPreallocationSize(64 << 10)
+                .setDeleteObsoleteFilesPeriodMicros(TimeUnit.HOURS.toMicros(6))
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
+                // Only so that compactions keep tombstones, see BehindFilter.
                 .setAllowIngestBehind(allowsBehind)
                 .setWriteBufferManager(writeBuffers);
         if (limiter != null) {
@@ -76,23 +93,39 @@ final class RocksSettings implements AutoCloseable {
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
                 .setPinL0FilterAndIndexBlocksInCache(true)
                 .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
-        rows = own(new ColumnFamilyOptions())
-                .setWriteBufferSize(options.writeBufferBytes())
-                .setArenaBlockSize(WRITE_BUFFER_PIECE_BYTES)
+        rows = family().setWriteBufferSize(options.writeBufferBytes())
                 .setMaxWriteBufferNumber(WRITE_BUFFERS_PER_FAMILY_MAX)
-                .setCompressionType(CompressionType.LZ4_COMPRESSION)
-                .setLevel0FileNumCompactionTrigger(LEVEL0_COMPACTION_FILES)
-                // Dynamic level sizes leave no last level for files that are loaded behind.
-                .setLevelCompactionDynamicLevelBytes(false)
                 .setTableFormatConfig(tables);
-        files = own(new Options()).setTableFormatConfig(tables);
+        files = own(new Options())
+                .setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setTableFormatConfig(tables);
         filesWithoutIdentity =
                 own(new Options()).setTableFormatConfig(new BlockBasedTableConfig().setNoBlockCache(true));
-        internal = own(new ColumnFamilyOptions())
-                .setWriteBufferSize(1 << 20)
+        internal = family().setWriteBufferSize(1 << 20)
+                .setMaxWriteBufferNumber(2)
+                .setTableFormatConfig(tableFormat().setBlockCache(blockCache));
+    }
+
+    /** Everything by which RocksDB compacts on age, size or count is set here, so that a new default changes nothing. */
+    private ColumnFamilyOptions family() {
+        return own(new ColumnFamilyOptions())
                 .setArenaBlockSize(WRITE_BUFFER_PIECE_BYTES)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
-                .setTableFormatConfig(tableFormat().setBlockCache(blockCache));
+                .setNumLevels(7)
+                .setLevel0FileNumCompactionTrigger(LEVEL0_COMPACTION_FILES)
+                .setLevel0SlowdownWritesTrigger(StallLimits.SLOWDOWN_FILES)
+                .setLevel0StopWritesTrigger(StallLimits.STOP_FILES)
+                .setSoftPendingCompactionBytesLimit(StallLimits.SOFT_PENDING_BYTES)
+                .setHardPendingCompactionBytesLimit(StallLimits.HARD_PENDING_BYTES)
+                // Each level is a tenth of the one below, whatever the size of the last.
+                .setLevelCompactionDynamicLevelBytes(true)
+                .setMaxBytesForLevelBase(4 * TARGET_FILE_BYTES)
+                .setMaxBytesForLevelMultiplier(10)
+                .setTargetFileSizeBase(TARGET_FILE_BYTES)
+                .setTargetFileSizeMultiplier(1)
+                .setMaxCompactionBytes(25 * TARGET_FILE_BYTES)
+                .setTtl(FILE_AGE_SECONDS_MAX)
+                .setPeriodicCompactionSeconds(0);
     }
 
     private static BlockBasedTableConfig tableFormat() {

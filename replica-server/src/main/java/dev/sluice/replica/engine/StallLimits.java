@@ -14,11 +14,11 @@ import org.rocksdb.RocksDBException;
  * rows puts all of its files there at once; so the limits are lifted around it, until compaction has caught up.
  */
 final class StallLimits {
-    private static final int SLOWDOWN_FILES = 20;
-    private static final int STOP_FILES = 36;
+    static final int SLOWDOWN_FILES = 20;
+    static final int STOP_FILES = 36;
     private static final int LIFTED_FILES = 1 << 20;
-    private static final long SOFT_PENDING_BYTES = 64L << 30;
-    private static final long HARD_PENDING_BYTES = 256L << 30;
+    static final long SOFT_PENDING_BYTES = 64L << 30;
+    static final long HARD_PENDING_BYTES = 256L << 30;
 
     private boolean lifted;
     private int holders;

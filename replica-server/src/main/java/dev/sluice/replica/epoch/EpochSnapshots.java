@@ -3,6 +3,7 @@ package dev.sluice.replica.epoch;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ReadableRows;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -20,6 +21,9 @@ public final class EpochSnapshots {
     /** The last one holds back the space of what is overwritten for so long, if nobody wants it to stay. */
     static final long UNWANTED_MS_MAX = 600_000;
 
+    /** Beyond this many, the oldest snapshots that are neither kept nor committed are released early. */
+    static final int SNAPSHOTS_MAX = 1_000;
+
     private final Clock clock;
     private final ConcurrentSkipListMap<Long, Taken> taken = new ConcurrentSkipListMap<>();
     private Set<Long> wanted = Set.of();
@@ -32,8 +36,6 @@ public final class EpochSnapshots {
         private final ReadableRows rows;
         /** Until then it stays in any case. */
         private long untilMs;
-        /** It shows rows that have come since. */
-        private volatile boolean isChanged;
 
         private Taken(EngineSnapshot snapshot, long untilMs) {
             this.snapshot = snapshot;
@@ -56,6 +58,30 @@ public final class EpochSnapshots {
             last.getValue().untilMs = clock.nowMs() + SUPERSEDED_MS_MAX;
         }
         taken.put(epoch, new Taken(rowsNow.get(), clock.nowMs() + UNWANTED_MS_MAX));
+        releaseOldestBeyond(SNAPSHOTS_MAX, epoch);
+    }
+
+    /**
+     * As {@link #onEnded}, for a replica that is catching up. No client has read from it, so it needs only the kept epochs, the
+     * committed one and the newest.
+     */
+    public void onLearned(long epoch, Supplier<EngineSnapshot> rowsNow) {
+        if (epoch >= committed || wanted.contains(epoch)) {
+            onEnded(epoch, rowsNow);
+            releaseOldestBeyond(0, epoch);
+        }
+    }
+
+    private void releaseOldestBeyond(int max, long newest) {
+        Iterator<Map.Entry<Long, Taken>> oldest =
+                taken.headMap(newest).entrySet().iterator();
+        while (taken.size() > max && oldest.hasNext()) {
+            Map.Entry<Long, Taken> each = oldest.next();
+            if (each.getKey() != committed && !wanted.contains(each.getKey())) {
+                oldest.remove();
+                each.getValue().snapshot.close();
+            }
+        }
     }
 
     /**
@@ -76,11 +102,6 @@ public final class EpochSnapshots {
             }
         }
         wanted = Set.copyOf(kept);
-    }
-
-    /** Rows have come that older snapshots show as well: who names one of these epochs would not see what others saw. */
-    public void onChangedBefore(long epoch) {
-        taken.headMap(epoch).values().forEach(each -> each.isChanged = true);
     }
 
     public void onTick() {
@@ -105,10 +126,10 @@ public final class EpochSnapshots {
     /** The rows at that epoch; null if they are not here. Any thread. */
     public @Nullable ReadableRows find(long epoch) {
         Taken found = taken.get(epoch);
-        return found == null || found.isChanged ? null : found.rows;
+        return found == null ? null : found.rows;
     }
 
-    /** The rows at the app's committed epoch, changed or not; null if that is not known, or they are not here. Any thread. */
+    /** The rows at the app's committed epoch; null if that is not known, or they are not here. Any thread. */
     public @Nullable ReadableRows findCommitted() {
         Taken found = taken.get(committed);
         return found == null ? null : found.rows;

@@ -1,89 +1,106 @@
 package dev.sluice.replica.log;
 
-import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
-/** Where each decree of a log stands: segment and offset. Decrees follow each other without a gap. */
+/**
+ * A sparse index from decrees to their places in a log. Decrees follow each other without a gap.
+ *
+ * <p>The log is divided into runs: mutations whose records are adjacent in one segment. Only the start of each run is kept, so the
+ * index grows with the bytes of the log and not with the number of its mutations. A reader steps through a run record by record.
+ */
 final class DecreeIndex {
-    private long firstDecree;
-    private int size;
-    private int start;
-    private long[] sequences = new long[16];
-    private int[] offsets = new int[16];
+    /** A run ends after this many bytes, which limits what a reader has to step over. */
+    private static final int RUN_BYTES_MAX = 256 << 10;
+
+    private final NavigableMap<Long, Run> runs = new TreeMap<>();
+    private long lastDecree;
+    /** Where a record must start to extend the last run; negative if none can. */
+    private int runEnd = -1;
+
+    /** Of all records that were added, dropped ones included. */
+    private long addedBytes;
+
+    /**
+     * The start of a run.
+     *
+     * @param bytesBefore of all records that were added before it
+     */
+    record Run(long firstDecree, long sequence, int offset, long bytesBefore) {}
 
     DecreeIndex(long lastDecree) {
-        firstDecree = lastDecree + 1;
+        this.lastDecree = lastDecree;
     }
 
     long firstDecree() {
-        return firstDecree;
+        return runs.isEmpty() ? lastDecree + 1 : runs.firstKey();
     }
 
     long lastDecree() {
-        return firstDecree + size - 1;
+        return lastDecree;
     }
 
     boolean contains(long decree) {
-        return decree >= firstDecree && decree <= lastDecree();
+        return decree >= firstDecree() && decree <= lastDecree;
     }
 
-    /** Adds the decree behind the last one. */
-    void add(long sequence, int offset) {
-        if (size == sequences.length) {
-            grow();
+    /** Adds the decree after the last one. */
+    void add(long sequence, int offset, int recordBytes) {
+        lastDecree++;
+        Run last = offset == runEnd ? runs.lastEntry().getValue() : null;
+        if (last == null || last.sequence() != sequence || offset - last.offset() >= RUN_BYTES_MAX) {
+            runs.put(lastDecree, new Run(lastDecree, sequence, offset, addedBytes));
         }
-        int slot = (start + size) & (sequences.length - 1);
-        sequences[slot] = sequence;
-        offsets[slot] = offset;
-        size++;
+        runEnd = offset + recordBytes;
+        addedBytes += recordBytes;
     }
 
-    long sequence(long decree) {
-        return sequences[slot(decree)];
+    Run runOf(long decree) {
+        if (!contains(decree)) {
+            throw new IllegalArgumentException(
+                    "decree " + decree + ", expected " + firstDecree() + " to " + lastDecree);
+        }
+        return runs.floorEntry(decree).getValue();
     }
 
-    int offset(long decree) {
-        return offsets[slot(decree)];
+    /** The start of the shortest tail of whole runs that has that many bytes; the first decree if the log is shorter. */
+    long startOfTail(long bytes) {
+        for (Map.Entry<Long, Run> run : runs.descendingMap().entrySet()) {
+            if (addedBytes - run.getValue().bytesBefore() >= bytes) {
+                return run.getKey();
+            }
+        }
+        return firstDecree();
     }
 
     /** Forgets what is behind the decree; one that is before all of them empties the index there. */
     void dropAfter(long decree) {
-        if (decree < firstDecree - 1) {
-            restartAfter(decree);
-        } else if (decree < lastDecree()) {
-            size = (int) (decree - firstDecree + 1);
+        if (decree < lastDecree) {
+            runs.tailMap(decree, false).clear();
+            lastDecree = decree;
+            runEnd = -1;
         }
     }
 
     /** Forgets what stands in segments before this one, from the first decree on. */
     void dropSegmentsBefore(long sequence) {
-        while (size > 0 && sequences[start] < sequence) {
-            start = (start + 1) & (sequences.length - 1);
-            firstDecree++;
-            size--;
+        while (!runs.isEmpty() && runs.firstEntry().getValue().sequence() < sequence) {
+            runs.pollFirstEntry();
+        }
+        if (runs.isEmpty()) {
+            runEnd = -1;
         }
     }
 
     void restartAfter(long decree) {
-        firstDecree = decree + 1;
-        size = 0;
-        start = 0;
+        runs.clear();
+        lastDecree = decree;
+        runEnd = -1;
     }
 
-    private int slot(long decree) {
-        if (!contains(decree)) {
-            throw new IllegalArgumentException(
-                    "decree " + decree + ", expected " + firstDecree + " to " + lastDecree());
-        }
-        return (int) (start + (decree - firstDecree)) & (sequences.length - 1);
-    }
-
-    private void grow() {
-        long[] newSequences = Arrays.copyOfRange(sequences, start, start + sequences.length * 2);
-        int[] newOffsets = Arrays.copyOfRange(offsets, start, start + offsets.length * 2);
-        System.arraycopy(sequences, 0, newSequences, sequences.length - start, start);
-        System.arraycopy(offsets, 0, newOffsets, offsets.length - start, start);
-        sequences = newSequences;
-        offsets = newOffsets;
-        start = 0;
+    /** The number of entries that the index holds in memory. */
+    int entries() {
+        return runs.size();
     }
 }

@@ -125,7 +125,7 @@ final class LogRecovery {
                     throw new LogException(path + ", offset " + offset + ": decree " + decree + " follows "
                             + index.lastDecree() + ", a gap");
                 }
-                index.add(sequence, offset);
+                index.add(sequence, offset, SegmentFormat.RECORD_HEADER_BYTES + payload.length);
             }
             default -> throw new LogException(path + ", offset " + offset + ": record of unknown kind " + payload[0]);
         }

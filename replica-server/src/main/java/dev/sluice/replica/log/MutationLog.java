@@ -20,6 +20,9 @@ public interface MutationLog extends AutoCloseable {
     /** Decree of the last mutation handed to {@link #append}; the decree it was opened at if there is none. */
     long lastDecree();
 
+    /** A decree from which the log has at least that many bytes, and little more; {@link #firstDecree} if the log is shorter. */
+    long startOfTail(long bytes);
+
     /**
      * Appends mutations; each follows the last one, or replaces the tail from its decree on. {@code done} runs when all are
      * written (they survive a crash of the process), and with {@code fsync} also on the disk (they survive loss of power);

@@ -137,6 +137,13 @@ public final class SegmentedMutationLog implements MutationLog {
     }
 
     @Override
+    public long startOfTail(long bytes) {
+        synchronized (lock) {
+            return index.startOfTail(bytes);
+        }
+    }
+
+    @Override
     public void append(List<Mutation> mutations, boolean fsync, Completion done) {
         List<byte[]> payloads = new ArrayList<>(mutations.size());
         for (Mutation mutation : mutations) {
@@ -155,7 +162,7 @@ public final class SegmentedMutationLog implements MutationLog {
             for (byte[] payload : payloads) {
                 int offset = place(payload, steps);
                 index.dropAfter(SegmentFormat.decree(payload) - 1);
-                index.add(sequence, offset);
+                index.add(sequence, offset, SegmentFormat.RECORD_HEADER_BYTES + payload.length);
                 bytes += payload.length;
             }
             enqueue(new Call(steps, bytes, fsync, done));
@@ -181,7 +188,7 @@ public final class SegmentedMutationLog implements MutationLog {
     public void truncateBefore(long decree) {
         synchronized (lock) {
             requireUsable();
-            long keep = index.contains(decree) ? index.sequence(decree) : sequence;
+            long keep = index.contains(decree) ? index.runOf(decree).sequence() : sequence;
             if (decree < index.firstDecree() || !holdsBefore(keep)) {
                 return;
             }
@@ -243,21 +250,34 @@ public final class SegmentedMutationLog implements MutationLog {
         List<Mutation> mutations = new ArrayList<>();
         long bytes = 0;
         try (SegmentReader reader = new SegmentReader(files, directory)) {
-            for (long decree = fromDecree; bytes < bytesMax || mutations.isEmpty(); decree++) {
-                Position position;
+            DecreeIndex.Run run = null;
+            // The record that the walk through the run has reached.
+            long decree = 0;
+            int offset = 0;
+            while (bytes < bytesMax || mutations.isEmpty()) {
+                long wanted = fromDecree + mutations.size();
                 byte[] payload;
                 synchronized (lock) {
-                    if (!index.contains(decree)) {
+                    if (!index.contains(wanted)) {
                         break;
                     }
-                    position = new Position(index.sequence(decree), index.offset(decree));
-                    payload = unwritten.get(position);
+                    DecreeIndex.Run current = index.runOf(wanted);
+                    if (run == null || !current.equals(run)) {
+                        run = current;
+                        decree = current.firstDecree();
+                        offset = current.offset();
+                    }
+                    payload = unwritten.get(new Position(run.sequence(), offset));
                 }
                 if (payload == null) {
-                    payload = reader.read(position.sequence(), position.offset());
+                    payload = reader.read(run.sequence(), offset);
                 }
-                mutations.add(SegmentFormat.mutation(payload));
-                bytes += payload.length;
+                if (decree == wanted) {
+                    mutations.add(SegmentFormat.mutation(payload));
+                    bytes += payload.length;
+                }
+                decree++;
+                offset += SegmentFormat.RECORD_HEADER_BYTES + payload.length;
             }
         }
         return mutations;
@@ -315,7 +335,9 @@ public final class SegmentedMutationLog implements MutationLog {
     }
 
     private long firstSequence() {
-        return index.firstDecree() <= index.lastDecree() ? index.sequence(index.firstDecree()) : 0;
+        return index.firstDecree() <= index.lastDecree()
+                ? index.runOf(index.firstDecree()).sequence()
+                : 0;
     }
 
     private void requireInOrder(List<Mutation> mutations) {

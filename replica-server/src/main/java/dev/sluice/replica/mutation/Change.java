@@ -32,8 +32,14 @@ public sealed interface Change {
      * @param epoch the app's epoch that it is
      * @param manifestDigest of this partition's manifest, so that a replica knows that it staged the same; for a rollback,
      *     which has no files, the id of the generation that is to be current again
+     * @param timeMs the wall-clock time at which a load of mode {@code behind} judges whether existing rows have expired
      */
-    record Publish(long loadId, LoadMode mode, long epoch, String manifestDigest) implements Mark {
+    record Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs) implements Mark {
+        /** A publish whose epoch is its time, as all were before format 7. */
+        public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest) {
+            this(loadId, mode, epoch, manifestDigest, epoch);
+        }
+
         /** Of a rollback: the generation that is to be current again. */
         public long rollbackTo() {
             try {

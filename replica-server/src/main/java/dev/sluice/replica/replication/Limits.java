@@ -22,7 +22,7 @@ public record Limits(
         int retainedMutationsMax,
         long retainedBytesMax) {
     /** What a server uses unless its options say otherwise. */
-    public static final Limits DEFAULT = new Limits(20, 1 << 20, 20_000, 3_000, 1 << 20, 8, 256, 1 << 20);
+    public static final Limits DEFAULT = new Limits(20, 1 << 20, 20_000, 3_000, 1 << 20, 8, 256, 256 << 10);
 
     public Limits withRounds(int roundsOutstanding, long timeoutMs) {
         return new Limits(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
+import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.disk.WriteRoom;
@@ -20,10 +21,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 final class FlusherTest {
     private static final Path DIRECTORY = Path.of("/replica");
+    private static final int SEGMENT_BYTES = 200;
+    private static final long RESERVE_BYTES = 1_500;
 
     private final VirtualTime time = new VirtualTime();
     private final CrashableFileSystem files = new CrashableFileSystem();
@@ -120,31 +124,19 @@ final class FlusherTest {
     void theLogIsKeptForALearnerUntilItIsTooMuch() throws Exception {
         files.createDirectories(DIRECTORY);
         InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
-        LogOptions small = LogOptions.DEFAULT.withSegmentBytesMax(400);
         try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
-                MutationLog log = SegmentedMutationLog.open(files, DIRECTORY.resolve("log"), small, Runnable::run)) {
+                MutationLog log = openSmallLog()) {
             long[] needed = {3};
-            Flusher flusher = new Flusher(
-                    ReplicaSettings.DEFAULT,
-                    time::execute,
-                    new WriteRoom(),
-                    new Gpid(1, 0),
-                    time,
-                    log,
-                    durable::add,
-                    broken -> {},
-                    () -> needed[0]);
+            Flusher flusher = flusher(log, RESERVE_BYTES, () -> needed[0]);
             long decree = 0;
-            while (decree < 600) {
+            while (decree < 60) {
                 decree = appendMiB(flusher, log, engine, decree);
             }
             assertThat(log.firstDecree()).as("the learner still reads there").isLessThanOrEqualTo(3);
-            while (decree < 1_600) {
+            while (decree < 100) {
                 decree = appendMiB(flusher, log, engine, decree);
             }
-            assertThat(log.firstDecree())
-                    .as("four times the reserve is too much")
-                    .isGreaterThan(600);
+            assertThat(log.firstDecree()).as("64 MiB is too much").isGreaterThan(30);
             long before = log.firstDecree();
             needed[0] = Long.MAX_VALUE;
             for (int i = 0; i < 10; i++) {
@@ -152,6 +144,80 @@ final class FlusherTest {
             }
             assertThat(log.firstDecree()).isGreaterThan(before);
         }
+    }
+
+    @Test
+    void theReserveHoldsThoughNoRunFillsIt() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        for (int run = 0; run < 40; run++) {
+            try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                    MutationLog log = openSmallLog()) {
+                Flusher flusher = flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE);
+                for (int i = 0; i < 5; i++) {
+                    appendMiB(flusher, log, engine, log.lastDecree());
+                }
+            }
+        }
+        assertThat(logBytes()).isBetween(RESERVE_BYTES, RESERVE_BYTES + 4 * SEGMENT_BYTES);
+    }
+
+    @Test
+    void aLogAboveItsReserveIsTrimmedAtTheStartWithoutAWrite() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log = openSmallLog()) {
+            Flusher unlimited = flusher(log, Long.MAX_VALUE / 8, () -> Long.MAX_VALUE);
+            while (log.lastDecree() < 200) {
+                appendMiB(unlimited, log, engine, log.lastDecree());
+            }
+            assertThat(logBytes()).isGreaterThan(4 * RESERVE_BYTES);
+
+            flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE).onTick(engine);
+
+            assertThat(logBytes()).isBetween(RESERVE_BYTES, RESERVE_BYTES + 4 * SEGMENT_BYTES);
+        }
+    }
+
+    private MutationLog openSmallLog() {
+        return SegmentedMutationLog.open(
+                files, DIRECTORY.resolve("log"), LogOptions.DEFAULT.withSegmentBytesMax(SEGMENT_BYTES), Runnable::run);
+    }
+
+    private long logBytes() throws Exception {
+        long bytes = 0;
+        for (String name : files.list(DIRECTORY.resolve("log"))) {
+            try (FileSystem.File file =
+                    files.openForRead(DIRECTORY.resolve("log").resolve(name))) {
+                bytes += file.size();
+            }
+        }
+        return bytes;
+    }
+
+    private Flusher flusher(MutationLog log, long reserveBytes, LongSupplier neededFrom) {
+        ReplicaSettings usual = ReplicaSettings.DEFAULT;
+        ReplicaSettings settings = new ReplicaSettings(
+                usual.limits(),
+                usual.flushIntervalMs(),
+                usual.flushBytes(),
+                reserveBytes,
+                usual.logFsync(),
+                usual.rejectsWritesWhenFull(),
+                usual.expiry(),
+                usual.retention(),
+                usual.compaction());
+        return new Flusher(
+                settings,
+                time::execute,
+                new WriteRoom(),
+                new Gpid(1, 0),
+                time,
+                log,
+                durable::add,
+                broken -> {},
+                neededFrom);
     }
 
     private long appendMiB(Flusher flusher, MutationLog log, Engine engine, long last) {

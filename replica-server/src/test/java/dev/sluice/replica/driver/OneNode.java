@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -69,6 +70,10 @@ final class OneNode implements Replicas.Listener {
 
     /** What compactions run into; null: nothing. */
     EngineException.@Nullable Kind compactionsFail;
+
+    /** What engines report as wasted, until they are compacted; null: nothing. */
+    @Nullable
+    String waste;
 
     /** An engine that is written to meanwhile takes no more writes until it is opened again. */
     boolean enginesBreak;
@@ -275,6 +280,12 @@ final class OneNode implements Replicas.Listener {
                         }
                         if (compactionsFail != null && method.getName().equals("compact")) {
                             throw new EngineException(compactionsFail, directory + ": no compaction", null);
+                        }
+                        if (method.getName().equals("findWaste")) {
+                            return Optional.ofNullable(waste);
+                        }
+                        if (method.getName().equals("compact")) {
+                            waste = null;
                         }
                         if (method.getName().startsWith("get")) {
                             onRead.run();

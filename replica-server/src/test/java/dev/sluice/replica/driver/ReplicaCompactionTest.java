@@ -45,6 +45,40 @@ class ReplicaCompactionTest {
     }
 
     @Test
+    void wasteIsCompactedWithoutAnOperatorAndRetriedAfterAFailure() {
+        tell(Map.of());
+        node.time.advance(60_000);
+        assertThat(started).as("nothing is wasted").isEmpty();
+
+        node.waste = "nine copies";
+        node.compactionsFail = EngineException.Kind.OTHER;
+        node.time.advance(11_000);
+        end();
+        node.compactionsFail = null;
+        node.time.advance(61_000);
+        end();
+
+        assertThat(node.waste).isNull();
+        node.time.advance(60_000);
+        assertThat(started).isEmpty();
+        assertThat(view(P).state()).as("no manual compaction is reported").isEqualTo(State.IDLE);
+    }
+
+    @Test
+    void aManualCompactionWaitsForTheAutomaticOneOfItsReplica() throws IOException {
+        node.compactions = new CompactionTurns(started::add, 2);
+        node.restart(false, false, DISK1);
+        node.waste = "nine copies";
+        tell(Map.of());
+        node.time.advance(21_000);
+
+        tell(Map.of(TRIGGER, "7"));
+        assertThat(view(P).state()).isEqualTo(State.QUEUING);
+        end();
+        assertThat(view(P).state()).isEqualTo(State.RUNNING);
+    }
+
+    @Test
     void eachTriggerAsksForOneCompaction() throws IOException {
         tell(Map.of());
         assertThat(view(P).state()).isEqualTo(State.IDLE);

@@ -317,6 +317,24 @@ abstract class EngineContract {
         }
     }
 
+    @Test
+    void aPreparationFlushesOnlyWhatThePublishWouldWaitFor() {
+        try (Engine engine = open()) {
+            engine.apply(1, List.of());
+            List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
+            engine.preparePublish(publish(7), files);
+            assertThat(engine.durableDecree()).as("without a row").isZero();
+
+            engine.apply(2, List.of(put("a", "before")));
+            engine.preparePublish(publish(7), files);
+            assertThat(engine.durableDecree()).as("with one").isEqualTo(2);
+
+            engine.publish(3, publish(7), files);
+            engine.preparePublish(publish(8), List.of(stage("2", Map.of("a", "next"))));
+            assertThat(engine.durableDecree()).as("behind another load").isEqualTo(3);
+        }
+    }
+
     /** B.1: preparing shows nothing, and what was prepared for a load that never came is gone. */
     @Test
     void preparingShowsNothing() {
@@ -594,6 +612,54 @@ abstract class EngineContract {
                 }
                 assertThat(get(engine, "a")).isEqualTo("behind");
             }
+        }
+    }
+
+    /** B.20: whatever brought the existing rows, and wherever they are stored. */
+    @Test
+    void aLoadBehindIsAppliedOverEarlierLoadsOfEveryMode() {
+        try (Engine engine = openForBehind()) {
+            engine.publish(1, replacement(1), List.of(stage("1", Map.of("b", "replace", "y", "replace"))));
+            engine.publish(2, behind(2), List.of(stage("2", Map.of("b", "first", "c", "first", "x", "first"))));
+            engine.apply(3, List.of(remove("x"), remove("never-written")));
+            engine.compact(Engine.ANY_LEVEL, true);
+            List<Path> files = List.of(
+                    stage("3", Map.of("a", "last", "b", "last", "c", "last", "never-written", "last", "x", "last")));
+            assertThat(engine.findBehindConflict(files)).isEmpty();
+            engine.publish(4, behind(3), files);
+            assertThat(rows(engine)).isEqualTo(Map.of("a", "last", "b", "replace", "c", "first", "y", "replace"));
+        }
+    }
+
+    /** After the leader's clock was ahead, epochs stay ahead of the time. */
+    @Test
+    void aLoadBehindJudgesExpiryByTheTimeOfItsPublishAndNotByItsEpoch() {
+        long timeMs = 1_700_000_000_000L;
+        long epoch = timeMs + 86_400_000;
+        int now = StoredValue.expiryNow(timeMs);
+        byte[] live = StoredValue.of(now + 3_600, 0, bytes("live"));
+        List<Path> files = List.of(stage("1", Map.of("a", "behind", "b", "behind")));
+        for (long preparedForMs : new long[] {timeMs, epoch, timeMs - 60_000}) {
+            try (Engine engine = factory().open(directory("at-" + preparedForMs), true)) {
+                engine.apply(
+                        1,
+                        List.of(
+                                new RowChange(bytes("a"), live),
+                                new RowChange(bytes("b"), StoredValue.of(now - 5, 0, bytes("expired")))));
+                engine.preparePublish(new Publish(7, LoadMode.BEHIND, epoch, "digest", preparedForMs), files);
+                engine.publish(2, new Publish(7, LoadMode.BEHIND, epoch, "digest", timeMs), files);
+                assertThat(engine.get(bytes("a"))).isEqualTo(live);
+                assertThat(get(engine, "b")).isEqualTo("behind");
+            }
+        }
+    }
+
+    @Test
+    void aSnapshotDoesNotSeeALaterLoadBehind() {
+        try (Engine engine = openForBehind();
+                EngineSnapshot before = engine.snapshot()) {
+            engine.publish(1, behind(1), List.of(stage("1", Map.of("a", "behind"))));
+            assertThat(rows(before)).isEmpty();
         }
     }
 

@@ -15,13 +15,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -38,6 +41,8 @@ final class EnginePropertyTest {
         PREPARE,
         REPLACE,
         REPLACE_PREPARED,
+        BEHIND,
+        BEHIND_PREPARED,
         ROLLBACK,
         DROP,
         FLUSH,
@@ -61,7 +66,8 @@ final class EnginePropertyTest {
     }
 
     @Property(tries = 200, shrinking = ShrinkingMode.BOUNDED)
-    void theTwinEndsWhereItsModelEnds(@ForAll("lives") List<Action> life) throws IOException {
+    void theTwinEndsWhereItsModelEnds(@ForAll("lives") List<Action> life, @ForAll boolean allowsBehind)
+            throws IOException {
         CrashableFileSystem files = new CrashableFileSystem();
         Path directory = Path.of("/replica");
         files.createDirectories(directory);
@@ -69,7 +75,7 @@ final class EnginePropertyTest {
         Map<Path, List<RowChange>> staged = new HashMap<>();
         EngineFactory factory =
                 new InMemoryEngineFactory(files, path -> List.copyOf(staged.getOrDefault(path, List.of())));
-        new Life(factory, directory) {
+        new Life(factory, directory, allowsBehind) {
             @Override
             void stage(Path path, List<RowChange> rows) throws IOException {
                 staged.put(path, rows);
@@ -86,11 +92,12 @@ final class EnginePropertyTest {
     }
 
     @Property(tries = 15, shrinking = ShrinkingMode.BOUNDED)
-    void theRealEngineEndsWhereItsModelEnds(@ForAll("lives") List<Action> life) throws IOException {
+    void theRealEngineEndsWhereItsModelEnds(@ForAll("lives") List<Action> life, @ForAll boolean allowsBehind)
+            throws IOException {
         Path directory = Files.createTempDirectory("engine-property");
         FileSystem files = new LocalFileSystem();
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT)) {
-            new Life(factory, directory) {
+            new Life(factory, directory, allowsBehind) {
                 @Override
                 void stage(Path path, List<RowChange> rows) {
                     Ssts.write(path, rows);
@@ -107,13 +114,26 @@ final class EnginePropertyTest {
         }
     }
 
+    /** A preparation with no rows in memory does not flush, so the crash loses the empty mutations. */
+    @Example
+    void aPreparationPromisesNoDurability() throws IOException {
+        List<Action> life =
+                List.of(new Action(Kind.PUT, 0, 0), new Action(Kind.PUT, 0, 0), new Action(Kind.PREPARE, 0, 0));
+        theTwinEndsWhereItsModelEnds(life, false);
+        theRealEngineEndsWhereItsModelEnds(life, false);
+    }
+
     /** An engine, the log that it is replayed from, and the rows that it should hold. */
     private abstract static class Life {
         private final EngineFactory factory;
         private final Path directory;
+        private final boolean allowsBehind;
         private final List<Entry> log = new ArrayList<>();
         /** The rows of every generation that is kept. */
         private final TreeMap<Long, TreeMap<String, String>> generations = new TreeMap<>();
+
+        /** The keys that each generation has ever held or deleted. */
+        private final Map<Long, Set<String>> touched = new HashMap<>();
 
         private TreeMap<String, String> model = new TreeMap<>();
         private long current;
@@ -125,11 +145,12 @@ final class EnginePropertyTest {
         /** Rows, or a load and its files. */
         private record Entry(@Nullable Publish load, List<RowChange> rows, List<Path> staged) {}
 
-        Life(EngineFactory factory, Path directory) {
+        Life(EngineFactory factory, Path directory, boolean allowsBehind) {
+            this.allowsBehind = allowsBehind;
             this.factory = factory;
             this.directory = directory;
             generations.put(0L, model);
-            engine = factory.open(directory.resolve("engine"));
+            engine = factory.open(directory.resolve("engine"), allowsBehind);
         }
 
         abstract void stage(Path path, List<RowChange> rows) throws IOException;
@@ -170,13 +191,10 @@ final class EnginePropertyTest {
                         generations.remove(target);
                     }
                 }
-                case PREPARE, REPLACE_PREPARED -> {
-                    Entry load = newLoad(action, action.kind() == Kind.PREPARE ? LoadMode.MERGE : LoadMode.REPLACE);
-                    engine.preparePublish(Objects.requireNonNull(load.load()), load.staged());
-                    flushed = log.size();
-                    append(new Entry(null, rows(action, true), List.of()));
-                    append(load);
-                }
+                case BEHIND -> append(newLoad(action, behindIfAllowed()));
+                case PREPARE -> prepareAndPublish(action, LoadMode.MERGE);
+                case REPLACE_PREPARED -> prepareAndPublish(action, LoadMode.REPLACE);
+                case BEHIND_PREPARED -> prepareAndPublish(action, behindIfAllowed());
                 case FLUSH -> {
                     assertThat(engine.flush()).isEqualTo(log.size());
                     flushed = log.size();
@@ -192,6 +210,20 @@ final class EnginePropertyTest {
                     reopen();
                 }
             }
+        }
+
+        /** A client writes or deletes some of the load's keys between the preparation and the publish. */
+        private void prepareAndPublish(Action action, LoadMode mode) throws IOException {
+            Entry load = newLoad(action, mode);
+            engine.preparePublish(Objects.requireNonNull(load.load()), load.staged());
+            flushed = engine.durableDecree();
+            Action between = new Action(action.kind(), action.key() + action.key() % 3, action.rows());
+            append(new Entry(null, rows(between, action.key() % 2 == 0), List.of()));
+            append(load);
+        }
+
+        private LoadMode behindIfAllowed() {
+            return allowsBehind ? LoadMode.BEHIND : LoadMode.MERGE;
         }
 
         /** One of those that are kept. */
@@ -241,6 +273,11 @@ final class EnginePropertyTest {
             for (RowChange row : entry.rows()) {
                 String key = String.valueOf(EngineContract.text(row.key()));
                 String value = EngineContract.text(row.value());
+                boolean isNew =
+                        touched.computeIfAbsent(current, any -> new HashSet<>()).add(key);
+                if (load != null && load.mode() == LoadMode.BEHIND && !isNew) {
+                    continue;
+                }
                 if (value == null) {
                     model.remove(key);
                 } else {
@@ -260,7 +297,7 @@ final class EnginePropertyTest {
         }
 
         private void reopen() {
-            engine = factory.open(directory.resolve("engine"));
+            engine = factory.open(directory.resolve("engine"), allowsBehind);
             assertThat(engine.appliedDecree()).isBetween(flushed, (long) log.size());
             assertThat(engine.durableDecree()).isEqualTo(engine.appliedDecree());
             assertThat(engine.lastCompaction()).isEqualTo(compaction);

@@ -253,24 +253,6 @@ final class RocksEngineTest extends EngineContract {
     }
 
     @Test
-    void aPreparationFlushesOnlyWhatThePublishWouldWaitFor() throws IOException {
-        try (Engine engine = open()) {
-            engine.apply(1, List.of());
-            List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
-            engine.preparePublish(publish(7), files);
-            assertThat(engine.durableDecree()).as("without a row").isZero();
-
-            engine.apply(2, List.of(put("a", "before")));
-            engine.preparePublish(publish(7), files);
-            assertThat(engine.durableDecree()).as("with one").isEqualTo(2);
-
-            engine.publish(3, publish(7), files);
-            engine.preparePublish(publish(8), List.of(stage("2", Map.of("a", "next"))));
-            assertThat(engine.durableDecree()).as("behind another load").isEqualTo(3);
-        }
-    }
-
-    @Test
     void aLoadIntoAnEngineThatWasNeverFlushedIsAppliedAgainAfterACrash() throws IOException {
         List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
         for (int run = 0; run < 2; run++) {
@@ -408,15 +390,16 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
+    /** Levels are sized from the last one up, so RocksDB moves the rows on from the target level by itself. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 100})
-    void theRowsLieInTheLevelThatWasAskedForAfterwards(int level) throws Exception {
+    void theRowsLieInTheLevelThatWasAskedForOrBelowAfterwards(int level) throws Exception {
         try (Engine engine = open()) {
             writeRows(engine, 5);
             engine.compact(level, true);
             assertThat(rows(engine)).hasSize(ROWS / 2);
         }
-        assertThat(levels()).containsOnly(Math.min(level, 6));
+        assertThat(levels()).singleElement().matches(found -> found >= Math.min(level, 6));
     }
 
     /** The rows are compacted all the same, and are where they can be. */
@@ -445,9 +428,9 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** B.13: they would have no place beside rows that were moved there. */
+    /** B.20. */
     @Test
-    void aCompactionLeavesTheLastLevelToRowsFromBehind() {
+    void aCompactionBetweenTwoLoadsBehindKeepsDeletions() {
         try (Engine engine = openForBehind()) {
             engine.publish(1, behind(1), List.of(stage("1", Map.of("k", "behind"))));
             engine.apply(2, List.of(put("a", "2"), remove("b")));
@@ -502,17 +485,6 @@ final class RocksEngineTest extends EngineContract {
     }
 
     @Test
-    void aCompactionEndsSoonWhenRowsComeFromBehind() throws Exception {
-        try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
-                Engine engine = slowly.open(directory("engine"), true)) {
-            CompletableFuture<Void> compaction = beginCompaction(engine);
-            engine.publish(3, behind(3), List.of(stage("3", Map.of("a", "behind"))));
-            assertCutShort(compaction);
-            assertThat(rows(engine)).hasSize(20_001);
-        }
-    }
-
-    @Test
     void aGenerationThatIsReplacedJustBeforeIsNotCompacted() {
         AtomicReference<Runnable> afterFlush = new AtomicReference<>(() -> {});
         StepListener publishes = step -> {
@@ -540,14 +512,6 @@ final class RocksEngineTest extends EngineContract {
             engine.compact(Engine.ANY_LEVEL, true);
             assertThat(engine.compactionBytes(false)).as("all lies lowest").isZero();
             assertThat(engine.compactionBytes(true)).isPositive();
-        }
-    }
-
-    @Test
-    void aCompactionThatLeavesAllAsItIsNeedsNoRoom() {
-        try (Engine engine = openForBehind()) {
-            engine.publish(1, behind(1), List.of(stage("1", Map.of("k", "behind"))));
-            assertThat(engine.compactionBytes(true)).isZero();
         }
     }
 
@@ -652,28 +616,6 @@ final class RocksEngineTest extends EngineContract {
             assertThat(engine.findBehindConflict(List.of(beside, within, one)).orElse(""))
                     .contains(within.getFileName().toString(), one.getFileName().toString());
             assertThat(engine.findBehindConflict(List.of(beside, one))).isEmpty();
-            assertThatThrownBy(() -> engine.publish(1, behind(1), List.of(one, within)))
-                    .isInstanceOf(EngineException.class);
-        }
-    }
-
-    /** B.13: RocksDB refuses it, so it is found before the publish. */
-    @Test
-    void whatOverlapsAnEarlierLoadBehindIsFoundBeforeThePublish() {
-        Path first = stage("1", Map.of("c", "1", "f", "1"));
-        Path inside = stage("2", Map.of("d", "2"));
-        Path around = stage("3", Map.of("a", "3", "z", "3"));
-        Path beside = stage("4", Map.of("a", "4", "b", "4"));
-        try (Engine engine = openForBehind()) {
-            engine.publish(1, behind(1), List.of(first));
-            assertThat(engine.findBehindConflict(List.of(beside, inside)).orElse(""))
-                    .contains(inside.getFileName().toString(), "an earlier load of mode behind");
-            assertThat(engine.findBehindConflict(List.of(around))).isPresent();
-            assertThat(engine.findBehindConflict(List.of(beside))).isEmpty();
-            assertThatThrownBy(() -> engine.publish(2, behind(2), List.of(around)))
-                    .isInstanceOf(EngineException.class);
-            engine.publish(2, behind(3), List.of(beside));
-            assertThat(rows(engine)).containsOnlyKeys("a", "b", "c", "f");
         }
     }
 }

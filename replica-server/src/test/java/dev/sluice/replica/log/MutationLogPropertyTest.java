@@ -163,6 +163,11 @@ final class MutationLogPropertyTest {
             assertThat(isSame(last(), log))
                     .as(() -> "the log holds " + contents(log) + ", expected " + last())
                     .isTrue();
+            List<String> all = contents(log);
+            for (int i = 0; i < all.size(); i += 3) {
+                assertThat(MutationLogContract.values(log.read(log.firstDecree() + i, 1)))
+                        .containsExactly(all.get(i));
+            }
             if (log.firstDecree() <= log.lastDecree() && last().ballots().containsKey(keptFrom)) {
                 assertThat(log.firstDecree()).isLessThanOrEqualTo(Math.max(1, keptFrom));
             }

@@ -138,7 +138,9 @@ final class InMemoryEngine implements Engine {
                 case REPLACE -> fill(publish, staged);
                 case ROLLBACK -> kept(publish);
             }
-            flush();
+            if (!unflushedKeys.isEmpty() || durable.publishedLoadId() != current.publishedLoadId()) {
+                flush();
+            }
         }
     }
 
@@ -233,6 +235,12 @@ final class InMemoryEngine implements Engine {
         return durable.decree();
     }
 
+    /** Overwritten rows take no space here. */
+    @Override
+    public Optional<String> findWaste() {
+        return Optional.empty();
+    }
+
     /** Nothing lies in levels here. */
     @Override
     public synchronized void compact(int targetLevel, boolean rewritesLast) {
@@ -308,7 +316,7 @@ final class InMemoryEngine implements Engine {
         EngineState after = before;
         for (List<RowChange> file : files) {
             after = publish.mode() == LoadMode.BEHIND
-                    ? after.behind(file, StoredValue.expiryNow(publish.epoch()))
+                    ? after.behind(file, StoredValue.expiryNow(publish.timeMs()))
                     : after.with(before.decree(), file);
         }
         return after;

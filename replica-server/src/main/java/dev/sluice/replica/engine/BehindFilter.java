@@ -1,0 +1,278 @@
+package dev.sluice.replica.engine;
+
+import dev.sluice.common.data.StoredValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.EnvOptions;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.SstFileReaderIterator;
+import org.rocksdb.SstFileWriter;
+import org.rocksdb.TableProperties;
+
+/**
+ * Reduces the files of a load of mode {@code behind} to the rows that win: those whose key was never written or has expired. The
+ * result is ingested like a merge. RocksDB's own ingest-behind is not used, because it refuses a file whenever the last level has
+ * rows in its range, and that depends on each replica's compaction history.
+ *
+ * <p>The filter runs before the publish, while clients write. Keys written meanwhile are decided again within the publish, in
+ * correction files that join the same atomic ingest. Filtering a load that is already ingested leaves no rows, so a publish can be
+ * replayed after a crash.
+ */
+final class BehindFilter {
+    /** Beyond this many bytes of keys written since the filter ran, the publish filters again. */
+    private static final long WRITTEN_BYTES_MAX = 2 << 20;
+
+    private static final int BYTES_PER_WRITTEN_KEY = 64;
+
+    private final RocksDatabase database;
+    private final ColumnFamilyHandle family;
+    private final long loadId;
+    private final List<Path> staged;
+    private final int expiryNow;
+    private final List<Path> filtered = new ArrayList<>();
+    private List<Path> links = List.of();
+
+    /** The result holds for expiry times from the first of these, and before the second. */
+    private long validFrom;
+
+    private long validBefore = Long.MAX_VALUE;
+
+    private final NavigableSet<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
+    private long writtenBytes;
+
+    /** @param expiryNow the expected time of the publish, in seconds since 2016 */
+    BehindFilter(RocksDatabase database, ColumnFamilyHandle family, long loadId, List<Path> staged, int expiryNow) {
+        this.database = database;
+        this.family = family;
+        this.loadId = loadId;
+        this.staged = List.copyOf(staged);
+        this.expiryNow = expiryNow;
+    }
+
+    /** True if {@link #filesToIngest} gives the right result for that publish. */
+    synchronized boolean isValidFor(long otherLoadId, List<Path> otherStaged, int otherExpiryNow) {
+        long now = Integer.toUnsignedLong(otherExpiryNow);
+        return loadId == otherLoadId
+                && staged.equals(otherStaged)
+                && writtenBytes <= WRITTEN_BYTES_MAX
+                && validFrom <= now
+                && now < validBefore;
+    }
+
+    /** Must hear of every key that is written or deleted from before {@link #run} until the publish; any thread. */
+    synchronized void onWritten(byte[] key) {
+        if (writtenBytes <= WRITTEN_BYTES_MAX && written.add(key)) {
+            writtenBytes += key.length + BYTES_PER_WRITTEN_KEY;
+            if (writtenBytes > WRITTEN_BYTES_MAX) {
+                written.clear();
+            }
+        }
+    }
+
+    /**
+     * Compares the load with the existing rows. A file whose rows all win is used as it is; any other is copied without the rows
+     * that lose.
+     *
+     * @param stagedLinks hard links to the staged files, in a directory that may take further files
+     */
+    void run(List<Path> stagedLinks) throws RocksDBException, IOException {
+        links = List.copyOf(stagedLinks);
+        try (ExistingRows existing = new ExistingRows(database.db(), family)) {
+            for (Path link : links) {
+                try (LoadedFile loaded = new LoadedFile(link)) {
+                    if (winsEntirely(loaded, existing)) {
+                        filtered.add(link);
+                    } else {
+                        copyWinners(loaded, existing, Path.of(link + ".filtered"))
+                                .ifPresent(filtered::add);
+                    }
+                }
+            }
+        }
+    }
+
+    private boolean winsEntirely(LoadedFile loaded, ExistingRows existing) throws RocksDBException {
+        SstFileReaderIterator rows = loaded.rows;
+        rows.seekToLast();
+        // A tombstone in the load would delete an existing row.
+        if (!loaded.hasRow() || loaded.hasTombstones()) {
+            return false;
+        }
+        byte[] last = rows.key();
+        rows.seekToFirst();
+        if (loaded.hasRow() && existing.findAny(rows.key(), last) == null) {
+            return true;
+        }
+        for (; loaded.hasRow(); rows.next()) {
+            if (!wins(rows, existing.find(rows.key()), expiryNow)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private Optional<Path> copyWinners(LoadedFile loaded, ExistingRows existing, Path target)
+            throws RocksDBException, IOException {
+        SstFileReaderIterator rows = loaded.rows;
+        try (Output output = new Output(target)) {
+            for (rows.seekToFirst(); loaded.hasRow(); rows.next()) {
+                byte[] key = rows.key();
+                if (wins(rows, existing.find(key), expiryNow)) {
+                    output.write(key, rows.value());
+                }
+            }
+            return output.finish();
+        }
+    }
+
+    /** The files to ingest in one call; later ones win. No write may be applied between this call and the ingest. */
+    List<Path> filesToIngest(int publishExpiryNow) throws RocksDBException, IOException {
+        List<byte[]> keys;
+        synchronized (this) {
+            keys = List.copyOf(written);
+        }
+        List<Path> files = new ArrayList<>(filtered);
+        if (!keys.isEmpty()) {
+            try (ExistingRows existing = new ExistingRows(database.db(), family)) {
+                for (Path link : links) {
+                    correct(link, keys, existing, publishExpiryNow).ifPresent(files::add);
+                }
+            }
+        }
+        return files;
+    }
+
+    /** Writes the final state of each of the keys that the file holds: the loaded row, the client's row, or its tombstone. */
+    private Optional<Path> correct(Path link, List<byte[]> keys, ExistingRows existing, int now)
+            throws RocksDBException, IOException {
+        try (LoadedFile loaded = new LoadedFile(link);
+                Output output = new Output(Path.of(link + ".corrected"))) {
+            for (byte[] key : keys) {
+                loaded.rows.seek(key);
+                if (!loaded.hasRow()) {
+                    break;
+                }
+                if (Arrays.equals(loaded.rows.key(), key)) {
+                    ExistingRows.Entry entry = existing.find(key);
+                    output.write(
+                            key, entry == null || wins(loaded.rows, entry, now) ? loaded.rows.value() : entry.value());
+                }
+            }
+            return output.finish();
+        }
+    }
+
+    private boolean wins(SstFileReaderIterator loaded, ExistingRows.@Nullable Entry existing, int now) {
+        if (existing == null) {
+            return true;
+        }
+        byte[] value = existing.value();
+        if (value == null || !StoredValue.isValid(value) || StoredValue.expireTsSeconds(value) == StoredValue.NEVER) {
+            return false;
+        }
+        long expiry = Integer.toUnsignedLong(StoredValue.expireTsSeconds(value));
+        if (!StoredValue.hasExpired(value, now)) {
+            validBefore = Math.min(validBefore, expiry);
+            return false;
+        }
+        validFrom = Math.max(validFrom, expiry);
+        // Equal if the load itself brought the expired row, before a crash.
+        return !Arrays.equals(value, loaded.value());
+    }
+
+    /** A staged file, read without the block cache that clients need. */
+    private static final class LoadedFile implements AutoCloseable {
+        private final Options options = new Options();
+        private final ReadOptions readOptions = new ReadOptions().setFillCache(false);
+        private final SstFileReader reader = new SstFileReader(options);
+        private final SstFileReaderIterator rows;
+
+        LoadedFile(Path file) throws RocksDBException {
+            try {
+                reader.open(file.toString());
+            } catch (RocksDBException e) {
+                closeReader();
+                throw e;
+            }
+            rows = reader.newIterator(readOptions);
+        }
+
+        /** False at the end of the file; throws if the file cannot be read. */
+        boolean hasRow() throws RocksDBException {
+            if (rows.isValid()) {
+                return true;
+            }
+            rows.status();
+            return false;
+        }
+
+        boolean hasTombstones() throws RocksDBException {
+            TableProperties properties = reader.getTableProperties();
+            return properties.getNumDeletions() > 0 || properties.getNumRangeDeletions() > 0;
+        }
+
+        @Override
+        public void close() {
+            rows.close();
+            closeReader();
+        }
+
+        private void closeReader() {
+            reader.close();
+            readOptions.close();
+            options.close();
+        }
+    }
+
+    /** An SST file that is created with its first entry, because RocksDB cannot write an empty one. */
+    private final class Output implements AutoCloseable {
+        private final Path file;
+        private final EnvOptions environment = new EnvOptions();
+        private final SstFileWriter writer = new SstFileWriter(environment, database.newFileOptions());
+        private boolean isOpen;
+
+        Output(Path file) {
+            this.file = file;
+        }
+
+        /** @param value null for a tombstone */
+        void write(byte[] key, byte @Nullable [] value) throws RocksDBException, IOException {
+            if (!isOpen) {
+                Files.deleteIfExists(file);
+                writer.open(file.toString());
+                isOpen = true;
+            }
+            if (value == null) {
+                writer.delete(key);
+            } else {
+                writer.put(key, value);
+            }
+        }
+
+        Optional<Path> finish() throws RocksDBException {
+            if (!isOpen) {
+                return Optional.empty();
+            }
+            writer.finish();
+            return Optional.of(file);
+        }
+
+        @Override
+        public void close() {
+            writer.close();
+            environment.close();
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package dev.sluice.replica.engine;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.SstFileReaderIterator;
+import org.rocksdb.TableProperties;
+
+/** Collects the figures of a generation's files that {@link Waste} decides on. */
+final class WasteSurvey {
+    private final RocksDatabase database;
+    /** Obsolete entries of the live files that were read, by file name. */
+    private final Map<String, Long> counted = new HashMap<>();
+
+    WasteSurvey(RocksDatabase database) {
+        this.database = database;
+    }
+
+    /** See {@link Engine#findWaste}; the caller has pinned the generation. */
+    synchronized Optional<String> findWaste(Generation generation) throws RocksDBException {
+        long oldestSnapshot = database.oldestSnapshotSequence();
+        List<LiveFileMetaData> files = database.filesOf(generation.family());
+        if (files.stream().anyMatch(LiveFileMetaData::beingCompacted)) {
+            return Optional.empty();
+        }
+        counted.keySet()
+                .retainAll(files.stream().map(LiveFileMetaData::fileName).collect(Collectors.toSet()));
+        boolean mayRead = true;
+        List<Waste.Table> tables = new ArrayList<>();
+        for (LiveFileMetaData file : files) {
+            boolean isSettled = file.largestSeqno() <= oldestSnapshot;
+            Long obsolete =
+                    isSettled && file.level() == database.lastLevel() ? knownObsoleteEntries(file) : Long.valueOf(0);
+            if (obsolete == null && mayRead) {
+                mayRead = false;
+                obsolete = countOldVersions(file);
+                counted.put(file.fileName(), obsolete);
+            }
+            tables.add(new Waste.Table(
+                    file.level(), file.size(), file.numEntries(), obsolete == null ? 0 : obsolete, isSettled));
+        }
+        return Waste.find(tables, generation.expiredBytes());
+    }
+
+    /**
+     * A compaction keeps the old versions that a snapshot reads. RocksDB rewrites such a file once the snapshot is released, except
+     * in an engine that allows loads behind. Only reading the file tells whether it has such versions: null if it was not read yet.
+     */
+    private @Nullable Long knownObsoleteEntries(LiveFileMetaData file) {
+        if (!database.allowsBehind()) {
+            return file.numDeletions();
+        }
+        // Versions of one key differ in their sequence numbers.
+        if (file.smallestSeqno() == file.largestSeqno()) {
+            return 0L;
+        }
+        return counted.get(file.fileName());
+    }
+
+    private long countOldVersions(LiveFileMetaData file) throws RocksDBException {
+        Path path = Path.of(file.path() + file.fileName());
+        try (ReadOptions options = new ReadOptions().setFillCache(false);
+                SstFileReader reader = new SstFileReader(database.uncachedFileOptions())) {
+            reader.open(path.toString());
+            long visible = 0;
+            try (SstFileReaderIterator rows = reader.newIterator(options)) {
+                for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+                    visible++;
+                }
+                rows.status();
+            }
+            TableProperties properties = reader.getTableProperties();
+            return properties.getNumEntries() - properties.getNumDeletions() - visible;
+        } catch (RocksDBException e) {
+            if (Files.exists(path)) {
+                throw e;
+            }
+            return 0; // a compaction has replaced the file meanwhile
+        }
+    }
+}

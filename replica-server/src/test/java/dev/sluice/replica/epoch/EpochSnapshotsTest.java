@@ -1,0 +1,72 @@
+package dev.sluice.replica.epoch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class EpochSnapshotsTest {
+    private static final long MARKS = 5_000;
+
+    private final Engine engine =
+            new InMemoryEngineFactory(new CrashableFileSystem(), path -> List.of()).open(Path.of("/engine"));
+    private final EpochSnapshots snapshots = new EpochSnapshots(new VirtualTime());
+    private int opened;
+
+    @AfterEach
+    void everySnapshotIsReleased() throws InterruptedException {
+        snapshots.clear();
+        engine.close();
+        assertThat(engine.awaitClosed(0)).isTrue();
+    }
+
+    @Test
+    void aLearnerOpensNoSnapshotOfAPastEpochUnlessItIsKept() {
+        snapshots.onTold(MARKS - 1, Set.of(70L));
+
+        LongStream.rangeClosed(1, MARKS).forEach(epoch -> snapshots.onLearned(epoch, this::open));
+
+        assertThat(readable()).containsExactly(70L, MARKS - 1, MARKS);
+        assertThat(opened).isEqualTo(3);
+    }
+
+    /** The committed epoch stays behind while another partition is down. */
+    @Test
+    void aLearnerHoldsOnlyTheNewestOfTheEpochsAfterTheCommittedOne() {
+        snapshots.onTold(10, Set.of());
+
+        LongStream.rangeClosed(1, MARKS).forEach(epoch -> snapshots.onLearned(epoch, this::open));
+
+        assertThat(readable()).containsExactly(10L, MARKS);
+    }
+
+    @Test
+    void aMemberHoldsALimitedNumberOfSnapshots() {
+        snapshots.onTold(10, Set.of(70L));
+
+        LongStream.rangeClosed(1, MARKS).forEach(epoch -> snapshots.onEnded(epoch, this::open));
+
+        assertThat(readable()).hasSize(EpochSnapshots.SNAPSHOTS_MAX).contains(10L, 70L, MARKS - 900, MARKS);
+    }
+
+    private EngineSnapshot open() {
+        opened++;
+        return engine.snapshot();
+    }
+
+    private List<Long> readable() {
+        return LongStream.rangeClosed(1, MARKS)
+                .filter(epoch -> snapshots.find(epoch) != null)
+                .boxed()
+                .toList();
+    }
+}
