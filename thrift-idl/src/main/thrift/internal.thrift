@@ -10,7 +10,7 @@ include "base.thrift"
 // ---- Every connection between servers begins with this (SLUICE_HELLO)
 
 // The newest that this release reads. docs/upgrading.md says what each began with.
-const i32 FORMAT_VERSION = 6
+const i32 FORMAT_VERSION = 7
 
 struct Hello {
     1: i32 formatVersion;            // that the sender writes
@@ -42,6 +42,7 @@ struct PublishMutation {
     2: i32 mode;                        // a LoadMode
     3: i64 epoch;
     4: required string manifestDigest;  // of this partition's manifest; of a rollback: the generation's id
+    5: optional i64 timeMs;             // since format 7, for mode behind: when existing rows count as expired; unset: the epoch
 }
 
 // Exactly one of rows, publish and kind is set; none: a mutation that changes nothing.

@@ -113,6 +113,7 @@ public record ReplicaWiring(
         ReplicaServices services = new ReplicaServices(
                 world.self(),
                 world.identity().incarnation(),
+                world.identity()::format,
                 agreedClock,
                 world.files(),
                 world.disks(),

@@ -95,10 +95,11 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
     @Override
     public void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done) {
         Engine engine = replica.engine();
+        Publish expected = withTime(publish);
         services.maintenance(loadDirectory).execute(() -> {
             RuntimeException failure = new IllegalStateException("it broke off, see the log");
             try {
-                engine.preparePublish(publish, stagedFiles);
+                engine.preparePublish(expected, stagedFiles);
                 failure = null;
             } catch (RuntimeException e) {
                 failure = e;
@@ -109,10 +110,15 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
         });
     }
 
+    private Publish withTime(Publish publish) {
+        return PublishTime.stamp(
+                publish, services.agreedClock().earlierMs(), services.format().getAsInt());
+    }
+
     @Override
     public void proposePublish(Publish publish, BiConsumer<@Nullable Long, @Nullable RuntimeException> done) {
         loop().execute(() -> replica.publish(
-                publish,
+                withTime(publish),
                 (decree, error) -> done.accept(
                         decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId()))));
     }

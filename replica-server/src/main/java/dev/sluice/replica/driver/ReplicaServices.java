@@ -17,12 +17,14 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * What all replicas of a node share.
  *
  * @param self this server, as configurations name it
  * @param incarnation of this process
+ * @param format the format version that the cluster writes
  * @param agreedClock the wall clock checked against the meta leader's, for whatever deletes or overwrites by age
  * @param disks where replicas lie
  * @param logs opens the log in a directory
@@ -34,6 +36,7 @@ import java.util.function.Function;
 public record ReplicaServices(
         HostPort self,
         long incarnation,
+        IntSupplier format,
         AgreedClock agreedClock,
         FileSystem files,
         DataDirectories disks,

@@ -103,8 +103,12 @@ public final class MutationCodec {
             }
             body.setRows(wires);
         } else if (change instanceof Publish publish) {
-            body.setPublish(new PublishMutation(
-                    publish.loadId(), publish.mode().getValue(), publish.epoch(), publish.manifestDigest()));
+            var wire = new PublishMutation(
+                    publish.loadId(), publish.mode().getValue(), publish.epoch(), publish.manifestDigest());
+            if (publish.timeMs() != publish.epoch()) {
+                wire.setTimeMs(publish.timeMs());
+            }
+            body.setPublish(wire);
         } else if (change instanceof EpochMark mark) {
             body.setKind(EPOCH_MARK).setEpoch(mark.epoch());
         }
@@ -122,7 +126,11 @@ public final class MutationCodec {
         if (body.isSetPublish()) {
             PublishMutation publish = body.getPublish();
             return new Publish(
-                    publish.getLoadId(), mode(publish.getMode()), publish.getEpoch(), publish.getManifestDigest());
+                    publish.getLoadId(),
+                    mode(publish.getMode()),
+                    publish.getEpoch(),
+                    publish.getManifestDigest(),
+                    publish.isSetTimeMs() ? publish.getTimeMs() : publish.getEpoch());
         }
         if (body.isSetKind() && body.getKind() == EPOCH_MARK) {
             return new EpochMark(body.getEpoch());

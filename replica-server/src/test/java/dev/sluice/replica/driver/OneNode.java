@@ -6,6 +6,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.file.testing.DiskFaults;
+import dev.sluice.common.rpc.Formats;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.testing.VirtualTime;
@@ -145,6 +146,7 @@ final class OneNode implements Replicas.Listener {
         ReplicaServices services = new ReplicaServices(
                 SELF,
                 time.wallMs(),
+                () -> Formats.NEWEST,
                 agreedClock,
                 files,
                 disks,

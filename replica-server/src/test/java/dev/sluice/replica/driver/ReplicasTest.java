@@ -9,6 +9,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.DiskLedger;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.rpc.Formats;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
@@ -226,6 +227,7 @@ final class ReplicasTest {
         return new ReplicaServices(
                 SELF,
                 1,
+                () -> Formats.NEWEST,
                 confirmed(clock),
                 files,
                 disks(files),

@@ -22,9 +22,20 @@ final class MutationCodecTest {
         for (LoadMode mode : LoadMode.values()) {
             assertSame(new Publish(7, mode, 99, "digest"));
         }
+        assertSame(new Publish(7, LoadMode.BEHIND, 99, "digest", 42));
         assertSame(new Nothing());
         assertSame(new EpochMark(1_766_246_400_000L));
         assertThat(((Rows) decoded(new Rows(List.of()))).rows()).isEmpty();
+    }
+
+    /** As format 6 wrote and meant it. */
+    @Test
+    void aPublishWithoutATimeHasItsEpochAsItsTime() {
+        var wire = new dev.sluice.wire.internal.Mutation();
+        wire.setBody(new MutationBody().setPublish(new PublishMutation(7, LoadMode.BEHIND.getValue(), 99, "digest")));
+        Mutation mutation = MutationCodec.fromWire(wire);
+        assertThat(((Publish) mutation.change()).timeMs()).isEqualTo(99);
+        assertThat(MutationCodec.toWire(mutation).getBody()).isEqualTo(wire.getBody());
     }
 
     @Test

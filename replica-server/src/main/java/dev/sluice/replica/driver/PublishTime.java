@@ -1,0 +1,27 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.wire.bulkload.LoadMode;
+
+/** Chooses the time at which a load of mode {@code behind} judges whether existing rows have expired. */
+final class PublishTime {
+    /** Older servers ignore the time in a publish, and would end up with other rows. */
+    private static final int SINCE_FORMAT = 7;
+
+    /** How long a partition may plausibly take from the leader's decision to its own publish. */
+    private static final long EPOCH_AGE_MS_MAX = 600_000;
+
+    private PublishTime() {}
+
+    /**
+     * The epoch is normally the time of the leader's decision. It is preferred, because all replicas have prepared for it. It is used
+     * only if the clock confirms it: once a leader's clock has been ahead, epochs stay ahead.
+     */
+    static Publish stamp(Publish publish, long nowMs, int format) {
+        boolean isConfirmed = publish.epoch() <= nowMs && nowMs - publish.epoch() <= EPOCH_AGE_MS_MAX;
+        if (publish.mode() != LoadMode.BEHIND || format < SINCE_FORMAT || isConfirmed) {
+            return publish;
+        }
+        return new Publish(publish.loadId(), publish.mode(), publish.epoch(), publish.manifestDigest(), nowMs);
+    }
+}
