@@ -249,7 +249,8 @@ final class Applier {
             long decree, Publish publish, @Nullable RuntimeException failure, boolean endsEpoch, Runnable then) {
         publishing = false;
         if (failure != null) {
-            if (listener.isDiskFull(failure) || ++publishFailures < PUBLISH_FAILURES_MAX) {
+            boolean isBusy = failure instanceof EngineException e && e.kind() == EngineException.Kind.BUSY;
+            if (isBusy || listener.isDiskFull(failure) || ++publishFailures < PUBLISH_FAILURES_MAX) {
                 onRefused(decree, failure);
             } else {
                 fail(decree, failure);
@@ -257,6 +258,7 @@ final class Applier {
             return;
         }
         publishFailures = 0;
+        wasApplied();
         queue.pollFirst();
         then.run();
         if (endsEpoch) {

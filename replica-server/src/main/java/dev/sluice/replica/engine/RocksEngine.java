@@ -573,7 +573,7 @@ final class RocksEngine implements Engine {
         return switch (status.getCode()) {
             case Corruption -> EngineException.Kind.DAMAGE;
             case IOError -> EngineException.Kind.DISK;
-            case Incomplete -> EngineException.Kind.BUSY;
+            case Incomplete, TryAgain -> EngineException.Kind.BUSY;
             default -> EngineException.Kind.OTHER;
         };
     }

@@ -33,6 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBufferManager;
 
 final class RocksEngineTest extends EngineContract {
@@ -513,6 +515,13 @@ final class RocksEngineTest extends EngineContract {
             assertThat(engine.compactionBytes(false)).as("all lies lowest").isZero();
             assertThat(engine.compactionBytes(true)).isPositive();
         }
+    }
+
+    /** RocksDB answers TryAgain when a flush of another thread races with the flush inside an ingest. */
+    @Test
+    void anIngestThatIsToBeRepeatedIsBusyAndNoFailure() {
+        Status tryAgain = new Status(Status.Code.TryAgain, Status.SubCode.None, "Inconsistent memtable state");
+        assertThat(RocksEngine.kindOf(new RocksDBException(tryAgain))).isEqualTo(EngineException.Kind.BUSY);
     }
 
     /** Of many rows, with a factory that needs half a minute for them. */
