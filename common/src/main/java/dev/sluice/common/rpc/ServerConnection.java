@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 final class ServerConnection extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 
-    /** Lower than a frame: the texts of an admin request are copied into errors, logs and JSON. */
-    private static final int ADMIN_BYTES_MAX = 16 << 20;
+    /** More than a journal entry, but less than a frame: the texts of an admin request are copied into errors and logs. */
+    private static final int ADMIN_BYTES_MAX = 4 << 20;
 
     private static final int ADMIN_ELEMENTS_MAX = 100_000;
 
@@ -204,7 +204,10 @@ final class ServerConnection extends ByteToMessageDecoder {
         Responder<R> responder = entry.oneWay() ? NoReply.instance() : reply;
         Q request = entry.rpc().newRequest().get();
         boolean isAdmin = !row.forPartition && entry.access() == RpcHandlers.Access.CLIENTS;
-        if (isAdmin && frame.header().bodyBytes() > ADMIN_BYTES_MAX) {
+        // The handler of remote commands has a limit of its own.
+        if (isAdmin
+                && !entry.rpc().equals(AdminRpcs.REMOTE_COMMAND)
+                && frame.header().bodyBytes() > ADMIN_BYTES_MAX) {
             responder.fail(LimitExceededException.permanent(
                     "the request has " + frame.header().bodyBytes() + " bytes, above the limit of " + ADMIN_BYTES_MAX
                             + " bytes for an admin request"));

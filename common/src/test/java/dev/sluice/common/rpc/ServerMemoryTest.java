@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.data.MultiRemoveRequest;
 import dev.sluice.wire.data.MultiRemoveResponse;
 import dev.sluice.wire.data.ReadResponse;
@@ -53,6 +54,7 @@ class ServerMemoryTest {
     /** A get returns as many bytes as its key says; puts and removes wait for the test. */
     private RpcHandlers handlers() {
         return new RpcHandlers()
+                .on(AdminRpcs.QUERY_CONFIG, Access.CLIENTS, (caller, header, request, responder) -> responder.drop())
                 .on(DataRpcs.GET, Access.CLIENTS, (caller, header, key, responder) -> {
                     int bytes = ByteBuffer.wrap(key.bytes()).getInt();
                     responder.reserveReplyBytes(bytes);
@@ -102,9 +104,9 @@ class ServerMemoryTest {
         assertThatThrownBy(() ->
                         call(AdminRpcs.REMOTE_COMMAND, command(1, 100_001)).join())
                 .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 100000 list and map elements");
-        assertThatThrownBy(() -> call(AdminRpcs.REMOTE_COMMAND, new Command().setCmd("x".repeat(16 * MIB)))
+        assertThatThrownBy(() -> call(AdminRpcs.QUERY_CONFIG, new QueryConfigRequest().setAppName("x".repeat(4 * MIB)))
                         .join())
-                .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 16777216 bytes for an admin request");
+                .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 4194304 bytes for an admin request");
     }
 
     @Test
