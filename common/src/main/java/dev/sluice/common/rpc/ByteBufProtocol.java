@@ -27,6 +27,9 @@ final class ByteBufProtocol extends TBinaryProtocol {
     /** Types and ids below these are what nearly all fields of our structs have. */
     private static final int USUAL_TYPES = 16;
 
+    /** Netty encodes character by character, and first grows the buffer by three bytes for each. */
+    private static final int SHORT_STRING_MAX = 1024;
+
     private static final int USUAL_IDS = 32;
     private static final TField[] USUAL_FIELDS = usualFields();
 
@@ -78,6 +81,10 @@ final class ByteBufProtocol extends TBinaryProtocol {
 
     @Override
     public void writeString(String string) {
+        if (string.length() > SHORT_STRING_MAX) {
+            writeBinary(ByteBuffer.wrap(string.getBytes(StandardCharsets.UTF_8)));
+            return;
+        }
         int lengthAt = buffer.writerIndex();
         buffer.writeInt(0);
         buffer.setInt(lengthAt, ByteBufUtil.writeUtf8(buffer, string));
