@@ -26,6 +26,9 @@ final class Applier {
     /** Longer waits than this are worth telling clients of. */
     private static final long BEHIND_MS = 100;
 
+    /** Beyond this many queued bytes the replica takes no more mutations, however short their wait has been. */
+    private static final long QUEUED_BYTES_MAX = 16 << 20;
+
     private final EventLoop loop;
     private final Executor maintenance;
     private final Listener listener;
@@ -42,6 +45,8 @@ final class Applier {
     private EventLoop.@Nullable Timer retry;
     private int publishFailures;
     private volatile boolean behind;
+    /** Of the mutations in the queue; written on the loop only. */
+    private volatile long queuedBytes;
 
     Applier(EventLoop loop, Executor maintenance, Engine engine, Listener listener) {
         this.loop = loop;
@@ -85,7 +90,9 @@ final class Applier {
 
     /** Applies a mutation behind those before, then runs {@code then} on the loop. */
     void apply(Mutation mutation, Runnable then) {
-        queue.addLast(new Item(mutation, then));
+        Item item = new Item(mutation, then);
+        queue.addLast(item);
+        addQueuedBytes(item.bytes());
         goOn();
     }
 
@@ -102,14 +109,19 @@ final class Applier {
             if (next.mutation() != null && !applyNow(next.mutation(), next.then())) {
                 return;
             }
-            queue.removeFirst();
+            addQueuedBytes(-queue.removeFirst().bytes());
             next.then().run();
         }
     }
 
-    /** True while mutations wait for the engine or its disk for longer than a moment; any thread. */
+    /** True while mutations wait for the engine or its disk for longer than a moment, or pile up behind a publish; any thread. */
     boolean isBehind() {
-        return behind;
+        return behind || queuedBytes > QUEUED_BYTES_MAX;
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    private void addQueuedBytes(long bytes) {
+        queuedBytes += bytes;
     }
 
     /** True while mutations wait that will be applied without anyone's help. */
@@ -134,7 +146,9 @@ final class Applier {
     void resumeWith(Engine another, List<Mutation> lacking) {
         engine = another;
         for (int i = lacking.size() - 1; i >= 0; i--) {
-            queue.addFirst(new Item(lacking.get(i), () -> {}));
+            Item item = new Item(lacking.get(i), () -> {});
+            queue.addFirst(item);
+            addQueuedBytes(item.bytes());
         }
         resume();
     }
@@ -147,12 +161,14 @@ final class Applier {
     void stop() {
         stopped = true;
         queue.clear();
+        queuedBytes = 0;
     }
 
     /** Begins anew on another engine. */
     void restartWith(Engine another) {
         engine = another;
         queue.clear();
+        queuedBytes = 0;
         stopped = false;
         paused = false;
         wasApplied();
@@ -274,5 +290,10 @@ final class Applier {
     }
 
     /** A mutation to apply, and what comes behind it; or only the latter. */
-    private record Item(@Nullable Mutation mutation, Runnable then) {}
+    private record Item(@Nullable Mutation mutation, Runnable then) {
+        /** A publish counts as nothing: it leaves the queue by another way, and holds no rows. */
+        long bytes() {
+            return mutation != null && mutation.change() instanceof Rows ? Flusher.bytesOf(mutation) : 0;
+        }
+    }
 }

@@ -25,7 +25,7 @@ final class Waste {
     /**
      * An SST file.
      *
-     * @param entries rows and tombstones
+     * @param entries rows and tombstones; 0 if unknown, for RocksDB loads the counts of only 20 files at a time after opening
      * @param obsoleteEntries those that a rewrite of this file alone would drop
      * @param isSettled no snapshot is older than the file, so no snapshot needs the rows that it overwrites
      */
@@ -60,7 +60,7 @@ final class Waste {
         List<Table> above =
                 sorted.stream().skip(base.size()).filter(Table::isSettled).toList();
         long suspectEntries = sum(above, Table::entries) + sum(base, Table::obsoleteEntries);
-        if (isLargeShare(suspectEntries, sum(base, Table::entries))
+        if (isLargeShare(suspectEntries, estimateEntries(base))
                 || isLargeShare(sum(above, Table::bytes), sum(base, Table::bytes))) {
             return Optional.of(
                     "a quarter or more of the rows may be overwritten or deleted, in files of " + bytes + " bytes");
@@ -75,6 +75,14 @@ final class Waste {
 
     private static long filesNeeded(long bytes) {
         return 2 * (1 + bytes / RocksSettings.TARGET_FILE_BYTES);
+    }
+
+    /** Extrapolates by size from the files whose entries are known; {@link Long#MAX_VALUE} if there are none. */
+    private static long estimateEntries(List<Table> tables) {
+        List<Table> known = tables.stream().filter(table -> table.entries() > 0).toList();
+        return known.isEmpty()
+                ? Long.MAX_VALUE
+                : (long) ((double) sum(known, Table::entries) * sum(tables, Table::bytes) / sum(known, Table::bytes));
     }
 
     private static boolean isLargeShare(long part, long whole) {

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,34 +54,40 @@ final class WasteSurvey {
     }
 
     /**
-     * A compaction keeps the old versions that a snapshot reads. RocksDB rewrites such a file once the snapshot is released, except
-     * in an engine that allows loads behind. Only reading the file tells whether it has such versions: null if it was not read yet.
+     * A compaction keeps the old versions that a snapshot reads. RocksDB rewrites such a file after the snapshot only if a write has
+     * followed, and never in an engine that allows loads behind. Only reading the file tells whether it has such versions: null if it
+     * was not read yet.
      */
     private @Nullable Long knownObsoleteEntries(LiveFileMetaData file) {
-        if (!database.allowsBehind()) {
-            return file.numDeletions();
-        }
         // Versions of one key differ in their sequence numbers.
         if (file.smallestSeqno() == file.largestSeqno()) {
-            return 0L;
+            return database.allowsBehind() ? 0 : file.numDeletions();
         }
         return counted.get(file.fileName());
     }
 
+    /** Large old versions count as the entries of average size that would fill their space. */
     private long countOldVersions(LiveFileMetaData file) throws RocksDBException {
         Path path = Path.of(file.path() + file.fileName());
         try (ReadOptions options = new ReadOptions().setFillCache(false);
                 SstFileReader reader = new SstFileReader(database.uncachedFileOptions())) {
             reader.open(path.toString());
             long visible = 0;
+            long visibleValueBytes = 0;
+            ByteBuffer firstByte = ByteBuffer.allocate(1);
             try (SstFileReaderIterator rows = reader.newIterator(options)) {
                 for (rows.seekToFirst(); rows.isValid(); rows.next()) {
                     visible++;
+                    visibleValueBytes += rows.value(firstByte.clear());
                 }
                 rows.status();
             }
             TableProperties properties = reader.getTableProperties();
-            return properties.getNumEntries() - properties.getNumDeletions() - visible;
+            double oldByteShare = (double) (properties.getRawValueSize() - visibleValueBytes)
+                    / (properties.getRawKeySize() + properties.getRawValueSize());
+            long keptTombstones = database.allowsBehind() ? properties.getNumDeletions() : 0;
+            return Math.max(properties.getNumEntries() - keptTombstones - visible, (long)
+                    (oldByteShare * properties.getNumEntries()));
         } catch (RocksDBException e) {
             if (Files.exists(path)) {
                 throw e;

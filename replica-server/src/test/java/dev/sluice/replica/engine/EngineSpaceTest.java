@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -105,6 +106,38 @@ final class EngineSpaceTest {
             compactUntilAtMost(engine, allowsBehind ? LIVE_BYTES / 10 : 0);
             assertThat(engine.findWaste()).isEmpty();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFewLargeRowsThatExpireUnderASnapshotFreeTheirSpaceAfterIt(boolean allowsBehind) {
+        try (Engine engine = open(allowsBehind)) {
+            List<RowChange> rows = new ArrayList<>(rows(0, ROWS, StoredValue.NEVER));
+            byte[] large = new byte[(int) (4 * LIVE_BYTES)];
+            random.nextBytes(large);
+            rows.add(new RowChange(bytes("z"), StoredValue.of(EXPIRY, 0, large)));
+            load(engine, rows);
+            try (EngineSnapshot epoch = engine.snapshot()) {
+                engine.removeExpired(List.of(bytes("z")), EXPIRY);
+                assertThat(engine.findWaste()).isPresent();
+                engine.compact(Engine.ANY_LEVEL, true);
+                assertThat(epoch.get(bytes("z"))).isNotNull();
+            }
+            compactUntilAtMost(engine, 3 * LIVE_BYTES / 2);
+        }
+    }
+
+    /** Else every restart would rewrite a large replica. */
+    @Test
+    void filesWhoseEntriesAreNotLoadedYetAreNotTakenForEmpty() {
+        long size = RocksSettings.TARGET_FILE_BYTES;
+        List<Waste.Table> tables = new ArrayList<>(Collections.nCopies(99, new Waste.Table(6, size, 0, 0, true)));
+        tables.add(new Waste.Table(5, size, 1_000_000, 0, true));
+        assertThat(Waste.find(tables, 0)).isEmpty();
+        tables.add(new Waste.Table(6, size, 1_000_000, 0, true));
+        assertThat(Waste.find(tables, 0)).isEmpty();
+        tables.add(new Waste.Table(0, size, 30_000_000, 0, true));
+        assertThat(Waste.find(tables, 0)).as("many small tombstones").isPresent();
     }
 
     @Test
