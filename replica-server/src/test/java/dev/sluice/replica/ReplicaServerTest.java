@@ -150,7 +150,7 @@ class ReplicaServerTest {
         assertThatThrownBy(() -> call(node(0), DataRpcs.MULTI_REMOVE, expanding))
                 .hasMessageContainingAll("ERR_INVALID_DATA", "200000 rows", "limit of 50331648 bytes (48 MiB)");
         assertThatThrownBy(() -> put("k", "v".repeat(2 << 20)))
-                .hasMessageContainingAll("ERR_INVALID_DATA", "limit of 1048576 bytes", "max_allowed_write_size");
+                .hasMessageContainingAll("ERR_INVALID_DATA", "max_allowed_write_size");
         assertThat(put("k", "v").getError()).isZero();
     }
 

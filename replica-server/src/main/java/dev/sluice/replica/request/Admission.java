@@ -1,7 +1,6 @@
 package dev.sluice.replica.request;
 
 import dev.sluice.common.ErrorCode;
-import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.replica.driver.ReplicaView;
@@ -61,14 +60,11 @@ final class Admission {
     }
 
     /** Answers a request that is not served. */
-    void refuse(Verdict verdict, RequestHeader header, Responder<?> responder) {
-        switch (verdict) {
-            case SILENCE -> responder.drop();
-            case REFUSE_SIZE ->
-                responder.fail(LimitExceededException.permanent("the write has " + header.bodyBytes()
-                        + " bytes, above the limit of " + writeBytesMax
-                        + " bytes; split it, or raise [replication] max_allowed_write_size"));
-            default -> responder.fail(verdict.error());
+    void refuse(Verdict verdict, Responder<?> responder) {
+        if (verdict == Verdict.SILENCE) {
+            responder.drop();
+        } else {
+            responder.fail(verdict.error());
         }
     }
 

@@ -217,7 +217,7 @@ final class ReadHandlers {
                         header.backupRequest(),
                         () -> begin(read));
             } else {
-                admission.refuse(verdict, header, responder);
+                admission.refuse(verdict, responder);
             }
         });
     }

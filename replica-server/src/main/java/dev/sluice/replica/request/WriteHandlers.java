@@ -92,7 +92,7 @@ final class WriteHandlers {
                     writing.write(replica, gate.rules(), request, responder);
                 });
             } else {
-                admission.refuse(verdict, header, responder);
+                admission.refuse(verdict, responder);
             }
         });
     }
