@@ -51,6 +51,7 @@ final class ExpiredRows {
     private long nextAtMs;
     private long saveAtMs;
     private boolean isMember;
+    private volatile boolean keepsKeys;
     private boolean working;
     private boolean needsFlush;
     private volatile boolean closed;
@@ -83,7 +84,9 @@ final class ExpiredRows {
         this.saveAtMs = loop.nowMs() + FIRST_SAVE_MS;
     }
 
-    void onTick(RoleName role) {
+    /** @param allowsBehind the engine of such an app keeps the key of an expired row, and removes only the value */
+    void onTick(RoleName role, boolean allowsBehind) {
+        keepsKeys = allowsBehind;
         isMember = role == RoleName.PRIMARY || role == RoleName.SECONDARY;
         step();
     }
@@ -130,7 +133,7 @@ final class ExpiredRows {
                 : OptionalInt.of(StoredValue.expiryNow(agreedMs.getAsLong() - settings.keepSeconds() * 1000L));
     }
 
-    private static Found find(Engine engine, byte[] from, int expiryNow) {
+    private Found find(Engine engine, byte[] from, int expiryNow) {
         List<byte[]> expired = new ArrayList<>();
         int rows = 0;
         try (EngineSnapshot snapshot = engine.snapshot();
@@ -140,7 +143,9 @@ final class ExpiredRows {
                     return new Found(expired, rows, cursor.key());
                 }
                 rows++;
-                if (StoredValue.hasExpired(cursor.value(), expiryNow)) {
+                byte[] value = cursor.value();
+                boolean isRemovable = !keepsKeys || value.length > StoredValue.HEADER_BYTES;
+                if (isRemovable && StoredValue.hasExpired(value, expiryNow)) {
                     expired.add(cursor.key());
                 }
             }

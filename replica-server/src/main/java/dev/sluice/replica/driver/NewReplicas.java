@@ -67,6 +67,11 @@ final class NewReplicas {
         leftAlone = found.leftAlone();
     }
 
+    /** The leader gives the replica up under that ballot, so a refusal of an older one is no longer needed. */
+    void onGivenUp(Gpid gpid, long ballot) {
+        refusedPrimaries.computeIfPresent(gpid, (any, said) -> ballot > said.getBallot() ? null : said);
+    }
+
     /** @param learns it gets its data from the others */
     void make(Gpid gpid, PartitionDirective directive, boolean learns) {
         ReplicaReport said = refusedPrimaries.get(gpid);

@@ -170,7 +170,11 @@ final class ReplicaDirectory {
 
     /** Whether the app takes loads of mode behind: its engine is opened so. */
     boolean allowsBehind() throws IOException {
-        return "true".equalsIgnoreCase(read().app().getEnvs().get(ALLOW_BEHIND_ENV));
+        return allowsBehind(read().app());
+    }
+
+    static boolean allowsBehind(AppDescription app) {
+        return "true".equalsIgnoreCase(app.getEnvs().get(ALLOW_BEHIND_ENV));
     }
 
     boolean isReplica() {

@@ -202,6 +202,7 @@ public final class Replicas {
             damage.hear(directive);
         }
         if (directive.isGiveUp()) {
+            newReplicas.onGivenUp(gpid, directive.getBallot());
             if (replica == null) {
                 givenUpReplicas.giveUpClosed(gpid, directive);
             } else {

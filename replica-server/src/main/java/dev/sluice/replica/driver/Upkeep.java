@@ -102,7 +102,7 @@ final class Upkeep {
         }
         save.onTick(
                 slot.isVacant() ? null : slot.watched(), isPublishing ? -1 : slot.appliedDecree(), history.prepared());
-        expiredRows.onTick(role);
+        expiredRows.onTick(role, app != null && ReplicaDirectory.allowsBehind(app));
     }
 
     void close() {

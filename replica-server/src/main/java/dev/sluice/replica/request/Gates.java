@@ -51,6 +51,10 @@ final class Gates {
     Gate of(Replica replica) {
         AppDescription app = replica.view().app();
         Gate known = gates.get(replica.gpid());
+        if (known == null) {
+            // No request may ever come again for a replica that is gone.
+            gates.keySet().removeIf(gpid -> replicas.find(gpid) == null);
+        }
         return known != null && known.isFor(app)
                 ? known
                 : gates.compute(
