@@ -1,6 +1,7 @@
 package dev.sluice.meta.admin;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.ClusterView;
@@ -28,9 +29,13 @@ import dev.sluice.wire.admin.RenameAppResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Drops, recalls and renames apps. */
 final class AppCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(AppCommands.class);
+
     /** This many configurations fit into one journal entry. */
     private static final int CONFIGURATIONS_MAX = 5_000;
 
@@ -138,8 +143,23 @@ final class AppCommands {
                 ? List.of(recalled)
                 : List.of(new PartitionsConfigured(view.wallMs(), changed), recalled);
         MetaState after = state.replay(records);
+        warnOfLostPartitions(after.partitionsOf(recalled.appId()), view);
         AppInfo info = AppInfos.onWire(after, after.requireApp(recalled.appId()));
         return new Decision<>(refuseRecall(ErrorCode.ERR_OK).setInfo(info), records);
+    }
+
+    private static void warnOfLostPartitions(List<Partition> partitions, ClusterView view) {
+        for (Partition partition : partitions) {
+            List<HostPort> members = partition.configuration().members();
+            if (!members.isEmpty()
+                    && members.stream()
+                            .allMatch(node -> view.isLive(node)
+                                    && view.findReplica(node, partition.gpid()).isEmpty())) {
+                LOG.warn(
+                        "{}: recalled, but no server reports a copy; restore the app from a checkpoint",
+                        partition.gpid());
+            }
+        }
     }
 
     private static Decision<RenameAppResponse> decideRename(MetaState state, String oldName, String newName) {
