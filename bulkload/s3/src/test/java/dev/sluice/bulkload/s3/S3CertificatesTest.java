@@ -21,10 +21,12 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the store makes of the certificate of a server. */
+@Tag("long")
 final class S3CertificatesTest {
     private static final String PASSWORD = "changeit";
     /** Where the JVM looks for the authorities that it trusts. */
