@@ -41,15 +41,15 @@ public final class MonthBenchmark implements Callable<Integer> {
 
     @Option(
             names = "--day-seconds",
-            defaultValue = "7",
+            defaultValue = "10",
             paramLabel = "S",
             description =
-                    "Minimum length of a day. Servers keep replaced rows for 30 s, which should be less than five days.")
+                    "Minimum length of a day. Replicas look for wasted space every 10 s, so shorter days pile up.")
     private int daySeconds;
 
     @Option(
             names = "--size",
-            defaultValue = "16MiB",
+            defaultValue = "8MiB",
             converter = ByteSize.Converter.class,
             paramLabel = "BYTES",
             description = "Size of each set, keys and values.")
@@ -62,15 +62,15 @@ public final class MonthBenchmark implements Callable<Integer> {
             description = "Size of each loaded value.")
     private int valueBytes;
 
-    @Option(names = "--partitions", defaultValue = "4", paramLabel = "N", description = "Partitions of each app.")
+    @Option(names = "--partitions", defaultValue = "2", paramLabel = "N", description = "Partitions of each app.")
     private int partitions;
 
-    @Option(names = "--reads", defaultValue = "500", paramLabel = "N", description = "Reads per second of each app.")
+    @Option(names = "--reads", defaultValue = "100", paramLabel = "N", description = "Reads per second of each app.")
     private int readsPerSecond;
 
     @Option(
             names = "--writes",
-            defaultValue = "50",
+            defaultValue = "20",
             paramLabel = "N",
             description = "Writes of 100 bytes per second to each app.")
     private int writesPerSecond;

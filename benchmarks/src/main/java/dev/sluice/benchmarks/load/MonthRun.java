@@ -91,7 +91,7 @@ final class MonthRun {
                 Map<String, String> envs =
                         mode == LoadMode.BEHIND ? Map.of("rocksdb.allow_ingest_behind", "true") : Map.of();
                 appIds.put(mode, cluster.createApp(appName(mode), plan.partitions, envs));
-                load(cluster, mode, build(mode, 0));
+                load(cluster, mode, build(mode, 0), System.nanoTime());
             }
             for (int number = 1; number <= plan.days; number++) {
                 MonthDay day = runDay(cluster, client, appIds, number);
@@ -104,7 +104,7 @@ final class MonthRun {
 
     /** What servers do every hour or more often must also happen several times in a day of seconds. */
     private Map<String, String> serverOptions() {
-        String often = Integer.toString(Math.max(1, plan.daySeconds / 3));
+        String often = Integer.toString(Math.max(1, plan.daySeconds / 2));
         Map<String, String> options = new HashMap<>(Map.of(
                 "replication.checkpoint_interval_seconds",
                 often,
@@ -113,7 +113,14 @@ final class MonthRun {
                 "replication.expired_rows_keep_seconds",
                 "0",
                 "replication.expired_rows_walked_per_second_max",
-                "1000000"));
+                "1000000",
+                // A failover on a busy machine would copy replicas, which is not what is measured.
+                "meta_server.node_lease_ms",
+                "20s",
+                "meta_server.node_grace_ms",
+                "30s",
+                "replication.prepare_timeout_ms_for_secondaries",
+                "20s"));
         options.putAll(plan.overrides);
         return options;
     }
@@ -132,7 +139,7 @@ final class MonthRun {
             }
             apps.forEach(app -> app.clients.start());
             for (AppDay app : apps) {
-                app.loadSeconds = load(cluster, app.mode, app.set);
+                app.loadSeconds = load(cluster, app.mode, app.set, start);
             }
             long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
             stop.sleep(Math.max(0, TimeUnit.SECONDS.toMillis(plan.daySeconds) - elapsedMs));
@@ -184,8 +191,13 @@ final class MonthRun {
                 stop);
     }
 
-    /** Loads and then deletes the set; returns the seconds until the load succeeded. */
-    private double load(Cluster cluster, LoadMode mode, BuiltSet set) throws IOException, StoppedException {
+    /**
+     * Loads and then deletes the set; returns the seconds until the load succeeded.
+     *
+     * @param builtNanos a time before the set was built, from which the TTL of its rows counts
+     */
+    private double load(Cluster cluster, LoadMode mode, BuiltSet set, long builtNanos)
+            throws IOException, StoppedException {
         LoadSource source = new LoadSource(
                 set.app(), set.cluster(), OneboxLayout.PROVIDER, set.root().toString(), mode);
         TimedLoad load = TimedLoad.run(
@@ -196,23 +208,24 @@ final class MonthRun {
                 LOAD_POLL_MS,
                 stop,
                 () -> {});
-        requireVisible(cluster, set);
+        requireVisible(cluster, set, builtNanos);
         new LocalFileSystem().deleteTree(set.root());
         return load.seconds();
     }
 
-    private static void requireVisible(Cluster cluster, BuiltSet set) {
+    private static void requireVisible(Cluster cluster, BuiltSet set, long builtNanos) {
         LoadRows rows = set.rows();
         long row = rows.first() + rows.rows() - 1;
         byte[] found = cluster.table(set.app())
                 .get(LoadRows.hashKey(row), LoadRows.sortKey())
                 .join()
                 .orElse(null);
-        if (!Arrays.equals(found, rows.value(row))) {
-            throw new IllegalStateException("row " + row + " of app '" + set.app() + "' does not have the loaded value"
-                    + (rows.ttlSeconds() > 0
-                            ? "; if its TTL of " + rows.ttlSeconds() + " s is over, raise --day-seconds"
-                            : ""));
+        // Expiry times are whole seconds.
+        long ageSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - builtNanos) + 1;
+        boolean hasExpired = found == null && rows.ttlSeconds() > 0 && ageSeconds >= rows.ttlSeconds();
+        if (!hasExpired && !Arrays.equals(found, rows.value(row))) {
+            throw new IllegalStateException(
+                    "row " + row + " of app '" + set.app() + "' does not have the loaded value");
         }
     }
 

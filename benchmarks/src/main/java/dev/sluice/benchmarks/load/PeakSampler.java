@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Samples a cluster's disk use and this process' open files in the background, and keeps their peaks. */
 final class PeakSampler implements AutoCloseable {
-    private static final long INTERVAL_MS = 100;
+    private static final long INTERVAL_MS = 250;
 
     private final Cluster cluster;
     private final List<Integer> appIds;
