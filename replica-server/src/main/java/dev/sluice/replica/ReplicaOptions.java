@@ -179,7 +179,7 @@ public final class ReplicaOptions {
             .defaultValue(1)
             .range(1, 64)
             .doc(
-                    "Manual compactions of replicas that this server runs at once. Each takes one of the engines' threads, "
+                    "Manual and automatic compactions of replicas that this server runs at once. Each takes one of the engines' threads, "
                             + "and room for what it writes before it gives back what was there.");
 
     public static final Option<Integer> COMPACTION_MIN_INTERVAL_SECONDS = Options.integer(
