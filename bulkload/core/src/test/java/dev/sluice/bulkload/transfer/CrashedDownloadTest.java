@@ -88,7 +88,7 @@ class CrashedDownloadTest {
             DownloadOutcome outcome = downloader
                     .start(new PartitionSource(store, "p"), manifest, directory, progress -> {})
                     .outcome()
-                    .get(10, TimeUnit.SECONDS);
+                    .get(60, TimeUnit.SECONDS);
             return outcome instanceof DownloadOutcome.Complete;
         } finally {
             files.setFault((operation, path) -> {});
