@@ -20,6 +20,9 @@ final class JsonTree {
     /** Values in the tree at one time. The largest description of a file set has about 142,000. */
     static final int VALUES_MAX = 250_000;
 
+    /** Checked here, because the Jackson that Spark provides has no such limit. */
+    private static final int NAME_LENGTH_MAX = 1024;
+
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final Pattern INDEX = Pattern.compile("\\[\\d+]");
 
@@ -74,6 +77,10 @@ final class JsonTree {
     private ObjectNode object(String where) throws IOException, SourceException {
         ObjectNode object = NODES.objectNode();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+            if (name.length() > NAME_LENGTH_MAX) {
+                throw SourceException.damaged(
+                        path, "has a field name above the limit of " + NAME_LENGTH_MAX + " characters");
+            }
             boolean isContainer = parser.nextToken().isStructStart();
             object.set(name, value(isContainer && !where.isEmpty() ? where + "." + name : name));
         }

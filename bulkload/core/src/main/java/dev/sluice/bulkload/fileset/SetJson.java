@@ -25,7 +25,6 @@ final class SetJson {
             .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(16)
-                    .maxNameLength(1024)
                     .maxStringLength(64 * 1024)
                     .build())
             .build());

@@ -118,6 +118,12 @@ class ManifestTest {
     }
 
     @Test
+    void aLongFieldNameIsRefused() {
+        assertThatThrownBy(() -> parse("{\"" + "n".repeat(1025) + "\":1}"))
+                .hasMessageEndingWith("has a field name above the limit of 1024 characters");
+    }
+
+    @Test
     void filesAreCountedWhileParsing() throws SourceException {
         String most = IntStream.range(0, Manifest.FILES_MAX)
                 .mapToObj(i -> "{\"name\":\"" + i + "\",\"size\":0,\"md5\":\"\"}")
