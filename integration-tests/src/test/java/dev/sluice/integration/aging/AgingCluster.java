@@ -1,0 +1,166 @@
+package dev.sluice.integration.aging;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Formats;
+import dev.sluice.dist.onebox.FreePorts;
+import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.meta.MetaOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
+
+/** Three meta servers and three replica servers on one stepped clock, and their client. */
+final class AgingCluster implements AutoCloseable {
+    static final int SERVERS = 3;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final ClientOptions CLIENT =
+            ClientOptions.DEFAULTS.withTimeoutMs(60_000).withAdminTimeoutMs(60_000);
+
+    /** Only what counts bytes or monotonic time is shrunk. What follows the wall clock keeps its shipped value. */
+    private static final Map<String, String> META_THRESHOLDS = Map.of("meta_server.checkpoint_journal_mb", "0");
+
+    private static final Map<String, String> REPLICA_THRESHOLDS = Map.of(
+            "replication.checkpoint_interval_seconds", "2",
+            "replication.log_private_reserve_max_size_mb", "1",
+            "replication.expired_rows_interval_seconds", "3",
+            "replication.gc_disk_garbage_replica_interval_seconds", "3",
+            "pegasus.server.rocksdb_block_cache_capacity", "128M");
+
+    private final Path directory;
+    private final SteppedClock clock;
+    private final List<Server> metaServers = new ArrayList<>();
+    private final List<Server> replicaServers = new ArrayList<>();
+    private final SluiceClient client;
+
+    /** Starts no server yet. */
+    AgingCluster(Path directory) throws IOException, InterruptedException {
+        this.directory = directory;
+        this.clock = new SteppedClock(directory.resolve("clock"));
+        List<HostPort> group = FreePorts.find(SERVERS, MetaOptions.RAFT_PORT_OFFSET.defaultValue());
+        for (HostPort address : group) {
+            add(metaServers, "meta", address, group, META_THRESHOLDS);
+        }
+        for (HostPort address : FreePorts.find(SERVERS)) {
+            add(replicaServers, "replica", address, group, REPLICA_THRESHOLDS);
+        }
+        this.client = SluiceClient.connect(group, CLIENT);
+    }
+
+    private void add(
+            List<Server> servers, String role, HostPort address, List<HostPort> group, Map<String, String> thresholds) {
+        Map<String, String> overrides = new HashMap<>(thresholds);
+        overrides.put("apps." + role + ".ports", String.valueOf(address.port()));
+        overrides.put(
+                "meta_server.server_list",
+                group.stream().map(HostPort::toString).collect(Collectors.joining(",")));
+        Path home = directory.resolve(role + "-" + (servers.size() + 1));
+        servers.add(new Server(role + "-server", address, home, overrides, clock));
+    }
+
+    /** Starts all servers, and waits until they serve. */
+    void start() throws IOException {
+        for (Server server : servers()) {
+            server.start();
+        }
+        awaitHealthy();
+        eventually("the newest format")
+                .until(() -> admin().clusterInfo().get("format"), String.valueOf(Formats.NEWEST)::equals);
+    }
+
+    /** Waits until every server answers, every meta server has caught up, and every partition has all its replicas. */
+    void awaitHealthy() {
+        for (Server server : servers()) {
+            eventually(server + " answers")
+                    .until(() -> !command(server, "server-info").isEmpty());
+        }
+        eventually("all meta servers have caught up").until(() -> {
+            List<Long> applied = Json.numbers(command(leader(), "meta.checkpoint-status"), "applied_index");
+            return applied.size() == SERVERS && applied.stream().distinct().count() == 1;
+        });
+        Readiness.await(client, SERVERS, (int) PATIENCE.toMillis(), this::requireRunning);
+    }
+
+    /** Waits for a condition, and gives up at once if a server has ended by itself. */
+    ConditionFactory eventually(String what) {
+        return await("day " + clock.day() + ": " + what)
+                .atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(50))
+                .pollInSameThread()
+                .failFast(this::requireRunning)
+                .ignoreException(ClientException.class);
+    }
+
+    private void requireRunning() {
+        servers().forEach(Server::requireRunning);
+    }
+
+    String command(Server server, String name, String... arguments) {
+        return admin().remoteCommand(server.address(), name, List.of(arguments));
+    }
+
+    Server leader() {
+        String leader = admin().clusterInfo().get("primary_meta_server");
+        return metaServers.stream()
+                .filter(server -> server.address().toString().equals(leader))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    List<Server> metaServers() {
+        return metaServers;
+    }
+
+    List<Server> replicaServers() {
+        return replicaServers;
+    }
+
+    List<Server> servers() {
+        return Stream.concat(metaServers.stream(), replicaServers.stream()).toList();
+    }
+
+    /** A directory for file sets and app checkpoints. */
+    Path store() {
+        return directory.resolve("store");
+    }
+
+    SteppedClock clock() {
+        return clock;
+    }
+
+    SluiceClient client() {
+        return client;
+    }
+
+    AdminClient admin() {
+        return client.admin();
+    }
+
+    void kill() throws IOException, InterruptedException {
+        for (Server server : servers()) {
+            server.kill();
+        }
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
+        try {
+            kill();
+        } finally {
+            client.close();
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package dev.sluice.integration.aging;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+
+/** What happens to the servers over the months. To add an operation, add it to {@link #all}. */
+final class Incidents {
+    private final AgingCluster cluster;
+    private final ModeledApp recalled;
+    private final Random random;
+
+    /** Runs while the day's loads are in progress, and leaves every server started. */
+    record Incident(String name, Action action) {}
+
+    interface Action {
+        void run() throws Exception;
+    }
+
+    /** @param recalled an app without loads, which may be dropped for a while */
+    Incidents(AgingCluster cluster, ModeledApp recalled, Random random) {
+        this.cluster = cluster;
+        this.recalled = recalled;
+        this.random = random;
+    }
+
+    /** Every incident once, in a random order, evenly spread over the days from 1 to {@code lastDay}. */
+    Map<Integer, Incident> byDay(int lastDay) {
+        List<Incident> incidents = all();
+        if (incidents.size() > lastDay) {
+            throw new IllegalArgumentException(incidents.size() + " incidents do not fit into " + lastDay + " days");
+        }
+        Collections.shuffle(incidents, random);
+        Map<Integer, Incident> days = new TreeMap<>();
+        for (int i = 0; i < incidents.size(); i++) {
+            days.put((i + 1) * lastDay / incidents.size(), incidents.get(i));
+        }
+        return days;
+    }
+
+    private List<Incident> all() {
+        List<Incident> incidents = new ArrayList<>();
+        for (Server server : cluster.servers()) {
+            incidents.add(new Incident("restart " + server, () -> restart(server)));
+            incidents.add(new Incident("kill -9 " + server, () -> crash(server)));
+        }
+        // Each new Raft term closes a segment of the journal, and only closed segments are purged.
+        for (int i = 0; i < 3; i++) {
+            incidents.add(new Incident("kill -9 the meta leader", () -> crash(cluster.leader())));
+        }
+        for (List<Server> servers : List.of(cluster.metaServers(), cluster.replicaServers())) {
+            Server server = servers.get(random.nextInt(servers.size()));
+            incidents.add(new Incident("replace the disk of " + server, () -> replaceDisk(server)));
+        }
+        incidents.add(new Incident("kill -9 all servers", this::crashAll));
+        incidents.add(new Incident("drop an app, restart the replica servers, recall it", this::dropAndRecall));
+        return incidents;
+    }
+
+    private static void restart(Server server) throws Exception {
+        server.stop();
+        server.start();
+    }
+
+    private static void crash(Server server) throws Exception {
+        server.kill();
+        server.start();
+    }
+
+    private static void replaceDisk(Server server) throws Exception {
+        server.kill();
+        server.eraseDisk();
+        server.start();
+    }
+
+    private void crashAll() throws Exception {
+        cluster.kill();
+        cluster.start();
+    }
+
+    /** The last server comes back empty, so the rows must come from those that restarted before it. */
+    private void dropAndRecall() throws Exception {
+        cluster.admin().dropApp(recalled.name(), 0);
+        List<Server> servers = cluster.replicaServers();
+        for (Server server : servers.subList(0, servers.size() - 1)) {
+            restart(server);
+            cluster.awaitHealthy();
+        }
+        replaceDisk(servers.get(servers.size() - 1));
+        cluster.awaitHealthy();
+        cluster.admin().recallApp(recalled.id(), "");
+    }
+}

@@ -1,0 +1,188 @@
+package dev.sluice.integration.aging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.build.FileSetBuilder;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.store.LocalBlockStore;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.client.LoadSource;
+import dev.sluice.client.LoadStatus;
+import dev.sluice.client.ScanOptions;
+import dev.sluice.client.Table;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.dist.demo.ReplicaDigests;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** An app and the plain map that it must equal. Every operation changes both. */
+final class ModeledApp {
+    private static final byte[] SORT_KEY = new byte[0];
+
+    private final AgingCluster cluster;
+    private final AppInfo info;
+    private final Map<String, Value> rows = new TreeMap<>();
+    /** A load of mode {@code behind} does not bring these keys back. */
+    private final Set<String> deleted = new HashSet<>();
+
+    /** @param lastDay the row expires after this day */
+    record Value(String text, int lastDay) {
+        static final int FOREVER = Integer.MAX_VALUE;
+
+        static Value permanent(String text) {
+            return new Value(text, FOREVER);
+        }
+
+        int ttlSeconds() {
+            return lastDay == FOREVER ? 0 : SteppedClock.ttlThrough(lastDay);
+        }
+    }
+
+    /** An app that exists, and must hold these rows. */
+    ModeledApp(AgingCluster cluster, String name, Map<String, Value> rows) {
+        this.cluster = cluster;
+        this.info = cluster.admin().app(name);
+        this.rows.putAll(rows);
+    }
+
+    static ModeledApp create(AgingCluster cluster, String name, int partitions, Map<String, String> envs) {
+        cluster.admin().createApp(name, partitions, AgingCluster.SERVERS, envs, true);
+        return new ModeledApp(cluster, name, Map.of());
+    }
+
+    String name() {
+        return info.getAppName();
+    }
+
+    int id() {
+        return info.getAppId();
+    }
+
+    Table table() {
+        return cluster.client().table(name());
+    }
+
+    /** A copy of the rows that are live today. */
+    Map<String, Value> expected() {
+        rows.values().removeIf(value -> value.lastDay() < cluster.clock().day());
+        return new TreeMap<>(rows);
+    }
+
+    /** Writes and deletes concurrently, so no key may be in both. */
+    void write(Map<String, Value> puts, Set<String> deletes) {
+        Table table = table();
+        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        puts.forEach((key, value) ->
+                writes.add(table.put(key.getBytes(UTF_8), SORT_KEY, value.text().getBytes(UTF_8), value.ttlSeconds())));
+        deletes.forEach(key -> writes.add(table.remove(key.getBytes(UTF_8), SORT_KEY)));
+        writes.forEach(CompletableFuture::join);
+        rows.putAll(puts);
+        deleted.removeAll(puts.keySet());
+        rows.keySet().removeAll(deletes);
+        deleted.addAll(deletes);
+    }
+
+    /** Call {@link #awaitLoad} before the next operation on this app. */
+    void startLoad(LoadMode mode, Map<String, Value> loaded) throws Exception {
+        Path root = cluster.store().resolve("sets").resolve(name());
+        new LocalFileSystem().deleteTree(root);
+        BuildOptions options = BuildOptions.of(
+                new BulkLoadInfo(id(), name(), info.getPartitionCount()),
+                cluster.store().resolve("build"),
+                System.currentTimeMillis());
+        new FileSetBuilder(
+                        LocalBlockStore.ofAbsolutePaths(),
+                        new FileSetLocation(root.toString(), "daily", name()),
+                        options)
+                .build(source(loaded), new StopSignal(), progress -> {});
+        cluster.admin().startBulkLoad(new LoadSource(name(), "daily", "local_service", root.toString(), mode));
+
+        Set<String> existing = expected().keySet();
+        if (mode == LoadMode.REPLACE) {
+            rows.clear();
+            deleted.clear();
+        }
+        loaded.forEach((key, value) -> {
+            if (mode != LoadMode.BEHIND || !(existing.contains(key) || deleted.contains(key))) {
+                rows.put(key, value);
+                deleted.remove(key);
+            }
+        });
+    }
+
+    void awaitLoad() {
+        LoadStatus ended = cluster.eventually("the load of " + name())
+                .until(() -> cluster.admin().queryBulkLoad(name()), LoadStatus::isEnded);
+        assertThat(ended.status())
+                .as("day %s: %s", cluster.clock().day(), ended)
+                .isEqualTo(BulkLoadStatus.BLS_SUCCEED);
+    }
+
+    /** The primaries must return exactly the rows of the map, and every other replica must have its primary's digest. */
+    void verify() {
+        Map<String, Value> expected = expected();
+        assertRows(table(), expected);
+        List<HostPort> servers =
+                cluster.replicaServers().stream().map(Server::address).toList();
+        // Secondaries apply the last write a moment after their primary.
+        cluster.eventually("equal replicas of " + name()).untilAsserted(() -> {
+            ReplicaDigests digests = ReplicaDigests.of(cluster.admin(), servers, id(), info.getPartitionCount());
+            assertThat(digests.faults(AgingCluster.SERVERS)).isEmpty();
+            assertThat(digests.rows()).isEqualTo(expected.size());
+        });
+    }
+
+    void assertRows(Table table, Map<String, Value> expected) {
+        Map<String, Value> found = new TreeMap<>();
+        try (Stream<dev.sluice.client.Row> scan = table.scan(ScanOptions.all().withExpiry()).stream()) {
+            scan.forEach(row -> {
+                int lastDay = row.expiryUnixSeconds() == dev.sluice.client.Row.NEVER
+                        ? Value.FOREVER
+                        : cluster.clock().dayOf(row.expiryUnixSeconds());
+                found.put(new String(row.hashKey(), UTF_8), new Value(new String(row.value(), UTF_8), lastDay));
+            });
+        }
+        assertThat(found)
+                .as("day %s: rows of %s", cluster.clock().day(), name())
+                .containsExactlyInAnyOrderEntriesOf(expected);
+    }
+
+    private static RowSource source(Map<String, Value> loaded) {
+        Iterator<Map.Entry<String, Value>> entries = loaded.entrySet().iterator();
+        return new RowSource() {
+            @Override
+            public @Nullable Row next() {
+                if (!entries.hasNext()) {
+                    return null;
+                }
+                Map.Entry<String, Value> entry = entries.next();
+                Value value = entry.getValue();
+                return new Row(
+                        entry.getKey().getBytes(UTF_8), SORT_KEY, value.text().getBytes(UTF_8), value.ttlSeconds());
+            }
+
+            @Override
+            public long line() {
+                return 0;
+            }
+        };
+    }
+}

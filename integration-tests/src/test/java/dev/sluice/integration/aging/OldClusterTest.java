@@ -1,0 +1,368 @@
+package dev.sluice.integration.aging;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import dev.sluice.client.CheckpointSource;
+import dev.sluice.client.CheckpointStatus;
+import dev.sluice.client.Checkpoints;
+import dev.sluice.client.ScheduleChange;
+import dev.sluice.client.StoredCheckpoint;
+import dev.sluice.integration.aging.Incidents.Incident;
+import dev.sluice.integration.aging.ModeledApp.Value;
+import dev.sluice.replica.log.LogOptions;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.admin.AppStatus;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Real servers live through 90 days of loads, writes and {@link Incidents}. All replicas must always equal a plain map. At the end
+ * all periodic work must have run three times, and nothing may have piled up. A failed run keeps its directory, with all logs.
+ */
+@Tag("long")
+final class OldClusterTest {
+    private static final Logger LOG = LoggerFactory.getLogger(OldClusterTest.class);
+    private static final int DAYS = 90;
+    /** The last days have no incident, so that the final checks see a cluster at rest. */
+    private static final int QUIET_DAYS = 5;
+
+    /** The keys of a day overlap those of the days around it. */
+    private static final int KEYS_IN_USE = 400;
+
+    private static final int NEW_KEYS_PER_DAY = 10;
+    private static final int CHECKPOINT_EVERY_DAYS = 10;
+    private static final int CHECKPOINTS_KEPT = 2;
+    private static final int GENERATION_KEPT_DAYS = 3;
+    /** Longer than the age at which RocksDB compacts a file. The count of the files alone would cause only two compactions. */
+    private static final int ARCHIVE_EVERY_DAYS = 8;
+
+    private static final int ARCHIVE_ROWS = 500;
+    private static final int LARGE_VALUE_BYTES = 900_000;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    private final long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
+    private final Random random = new Random(seed);
+    private final PeriodicWork work = new PeriodicWork();
+    private final Map<LoadMode, ModeledApp> loaded = new EnumMap<>(LoadMode.class);
+
+    private AgingCluster cluster;
+    /** Loaded in mode merge; also has scheduled checkpoints and epochs on demand. */
+    private ModeledApp merged;
+    /** Gets client writes only, and ends epochs on a timer. */
+    private ModeledApp written;
+    /** Gets enough bytes to fill several segments of its mutation log. */
+    private ModeledApp large;
+    /** Changes so rarely that only the age of its files causes a compaction. */
+    private ModeledApp archive;
+
+    private final List<String> overwrittenInArchive = new ArrayList<>();
+
+    @BeforeEach
+    void startCluster() throws Exception {
+        LOG.info("Seed {}, directory {}", seed, directory);
+        cluster = new AgingCluster(directory);
+        cluster.start();
+        merged = ModeledApp.create(cluster, "merged", 2, Map.of());
+        loaded.put(LoadMode.MERGE, merged);
+        Map<String, String> keptByAge = Map.of(
+                "replica.bulk_load_generations_kept",
+                "100",
+                "replica.bulk_load_generation_kept_seconds",
+                String.valueOf(GENERATION_KEPT_DAYS * SteppedClock.DAY_SECONDS));
+        loaded.put(LoadMode.REPLACE, ModeledApp.create(cluster, "replaced", 2, keptByAge));
+        loaded.put(
+                LoadMode.BEHIND,
+                ModeledApp.create(cluster, "behind", 2, Map.of("rocksdb.allow_ingest_behind", "true")));
+        written = ModeledApp.create(cluster, "written", 2, Map.of("replica.epoch_interval_ms", "1000"));
+        large = ModeledApp.create(cluster, "large", 1, Map.of());
+        archive = ModeledApp.create(cluster, "archive", 1, Map.of());
+        cluster.awaitHealthy();
+    }
+
+    @AfterEach
+    void stopCluster() throws Exception {
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+
+    @Test
+    void aClusterWorksAfter90DaysAsOnItsFirst() throws Exception {
+        Map<Integer, Incident> incidents = new Incidents(cluster, written, random).byDay(DAYS - QUIET_DAYS);
+        for (int day = 0; day <= DAYS; day++) {
+            cluster.clock().stepTo(day);
+            Incident incident = incidents.get(day);
+            LOG.info("Day {}{}", day, incident == null ? "" : ": " + incident.name());
+            if (day % CHECKPOINT_EVERY_DAYS == 0) {
+                restoreScheduledCheckpoint(day);
+            }
+            if (day % ARCHIVE_EVERY_DAYS == 0) {
+                updateArchive(day);
+            }
+            loadAll(day, incident);
+            writeAll(day);
+            loaded.values().forEach(ModeledApp::verify);
+            written.verify();
+            if (incident != null || day == DAYS) {
+                large.verify();
+                archive.verify();
+            }
+            observePeriodicWork();
+        }
+        for (Server server : cluster.replicaServers()) {
+            work.countNew(
+                    "expiry scans of " + server,
+                    server.logLines(": removed ").stream()
+                            .filter(line -> line.endsWith(" expired rows"))
+                            .toList());
+        }
+        LOG.info("Periodic work: {}", work.counts());
+        assertAll(
+                () -> work.assertEachRan(3),
+                () -> cluster.eventually("nothing has piled up").untilAsserted(this::assertBounded),
+                this::assertNoReplicaFailed);
+    }
+
+    /** A failed replica is repaired from the others, which hides its failure from the comparisons. */
+    private void assertNoReplicaFailed() {
+        assertThat(cluster.servers())
+                .allSatisfy(server -> assertThat(server.logLines("-> ERROR")).isEmpty());
+    }
+
+    private void loadAll(int day, @Nullable Incident incident) throws Exception {
+        for (Map.Entry<LoadMode, ModeledApp> app : loaded.entrySet()) {
+            app.getValue().startLoad(app.getKey(), randomRows(day, KEYS_IN_USE / 2));
+        }
+        if (incident != null) {
+            incident.action().run();
+            cluster.awaitHealthy();
+        }
+        loaded.values().forEach(ModeledApp::awaitLoad);
+    }
+
+    private void writeAll(int day) {
+        Map<String, Value> atEpoch = merged.expected();
+        long epoch = cluster.client().epochs().mark(List.of(merged.name())).join();
+        loaded.values().forEach(app -> writeRandomly(app, day));
+        writeRandomly(written, day);
+        merged.assertRows(merged.table().atEpoch(epoch), atEpoch);
+
+        Value value = Value.permanent(randomText().repeat(LARGE_VALUE_BYTES / 100));
+        large.write(Map.of("one", value, "two", value, "three", value), Set.of());
+    }
+
+    /** Some of the keys are ahead of the loads, so that later loads meet written, deleted and expired rows. */
+    private void writeRandomly(ModeledApp app, int day) {
+        Map<String, Value> puts = randomRows(day + 5, 30);
+        Set<String> deletes = new TreeSet<>(randomRows(day + 5, 8).keySet());
+        deletes.removeAll(puts.keySet());
+        app.write(puts, deletes);
+    }
+
+    /** The first call sets the schedule. Each restored app is dropped, and expires a week later. */
+    private void restoreScheduledCheckpoint(int day) {
+        Checkpoints checkpoints = cluster.admin().checkpoints();
+        String backups = cluster.store().resolve("backups").toString();
+        if (day == 0) {
+            writeRandomly(merged, day);
+            checkpoints.setSchedule(
+                    merged.name(),
+                    ScheduleChange.NONE
+                            .to(backups)
+                            .every(Duration.ofDays(CHECKPOINT_EVERY_DAYS))
+                            .keep(CHECKPOINTS_KEPT));
+        }
+        CheckpointStatus ended = cluster.eventually("the scheduled checkpoint")
+                .until(
+                        () -> checkpoints
+                                .query(merged.name())
+                                .filter(status -> cluster.clock().dayOf(status.startedAtMs() / 1000) == day),
+                        status -> status.isPresent() && status.get().isEnded())
+                .orElseThrow();
+        assertThat(ended.failure()).isEmpty();
+        work.countNew("scheduled checkpoints", Set.of(ended.epoch()));
+
+        String name = "restored_" + day;
+        checkpoints.restore(name, CheckpointSource.newest(backups));
+        ModeledApp restored = new ModeledApp(cluster, name, merged.expected());
+        restored.awaitLoad();
+        restored.verify();
+        cluster.admin().dropApp(name, 0);
+    }
+
+    /** Overwrites one row of many. Its old value leaves the disks only when the small file with the new value has grown old. */
+    private void updateArchive(int day) throws Exception {
+        if (day == 0) {
+            // RocksDB compacts by age only above the lowest level that has files, and a load goes to the last level.
+            Map<String, Value> rows = new TreeMap<>();
+            for (int i = 0; i < ARCHIVE_ROWS; i++) {
+                rows.put("key" + i, Value.permanent(randomText()));
+            }
+            archive.startLoad(LoadMode.MERGE, rows);
+            archive.awaitLoad();
+        } else {
+            String key = "key" + day;
+            overwrittenInArchive.add(
+                    Objects.requireNonNull(archive.expected().get(key)).text());
+            archive.write(Map.of(key, Value.permanent(randomText())), Set.of());
+        }
+    }
+
+    /** The overwritten values of the archive that are still in the server's files. */
+    private List<String> obsoleteArchiveValues(Server server) throws IOException {
+        StringBuilder content = new StringBuilder();
+        for (Path file : server.files(replicas(archive) + "/engine/\\d+\\.sst")) {
+            try {
+                content.append(Files.readString(file, ISO_8859_1));
+            } catch (NoSuchFileException e) {
+                return obsoleteArchiveValues(server); // a compaction has just replaced the file
+            }
+        }
+        return overwrittenInArchive.stream()
+                .filter(value -> content.indexOf(value) >= 0)
+                .toList();
+    }
+
+    private void observePeriodicWork() throws IOException {
+        for (Server server : cluster.metaServers()) {
+            work.countNew("meta images of " + server, images(server));
+            // A segment is renamed when it is closed, so the index of its first entry identifies it.
+            work.countNew(
+                    "journal purges of " + server,
+                    journalSegments(server).stream()
+                            .map(file -> file.getFileName().toString().replaceFirst("\\D+(\\d+).*", "$1"))
+                            .map(Long::parseLong)
+                            .min(Long::compare)
+                            .filter(firstIndex -> firstIndex > 0)
+                            .stream()
+                            .toList());
+        }
+        for (Server server : cluster.replicaServers()) {
+            String progress = cluster.command(server, "replica.query-progress", String.valueOf(large.id()));
+            work.countNew("flushes of " + server, Json.numbers(progress, "last_durable_decree"));
+            work.countRemovals("log trims", server, logSegments(server));
+            work.countRemovals("expired generations", server, generations(server));
+            work.countRemovals("deleted replicas", server, replicaIds(server));
+            work.countRemovals("compactions by age", server, obsoleteArchiveValues(server));
+        }
+        work.countRemovals("checkpoint retention", storedCheckpoints());
+        work.countRemovals("expired apps", appIds(AppStatus.AS_DROPPED));
+        long committed =
+                cluster.client().epochs().committed(List.of(written.name())).join();
+        work.countNew("periodic epochs", Set.of(committed));
+    }
+
+    private void assertBounded() throws IOException {
+        for (Server server : cluster.metaServers()) {
+            assertThat(images(server)).as("images of %s", server).hasSize(2);
+            assertThat(journalSegments(server)).as("journal of %s", server).hasSizeLessThanOrEqualTo(2);
+        }
+        Set<Integer> apps = new TreeSet<>(appIds(AppStatus.AS_AVAILABLE));
+        apps.addAll(appIds(AppStatus.AS_DROPPED));
+        assertThat(appIds(AppStatus.AS_DROPPED)).as("dropped apps").hasSize(1);
+        assertThat(storedCheckpoints()).as("app checkpoints").hasSize(CHECKPOINTS_KEPT);
+        for (Server server : cluster.replicaServers()) {
+            assertThat(replicaIds(server)).as("apps on the disk of %s", server).isSubsetOf(apps);
+            assertThat(logSegments(server).stream()
+                            .mapToLong(file -> file.toFile().length())
+                            .sum())
+                    .as("bytes of the largest log of %s", server)
+                    .isLessThan(2L * LogOptions.DEFAULT.segmentBytesMax());
+            assertThat(generations(server))
+                    .as("generations of %s", server)
+                    .hasSizeLessThanOrEqualTo(GENERATION_KEPT_DAYS + 3);
+            assertThat(server.files("replica/[^/]+/load/.+"))
+                    .as("staged files of %s", server)
+                    .isEmpty();
+            for (Path engine : server.files("replica/[^/]+/engine")) {
+                String replica = engine.getName(engine.getNameCount() - 2).toString();
+                assertThat(server.files("replica/" + replica + "/engine/\\d+\\.sst"))
+                        .as("SST files of %s on %s", replica, server)
+                        .hasSizeLessThan(DAYS / 3);
+            }
+        }
+    }
+
+    private static List<Path> images(Server server) throws IOException {
+        return server.files("meta/images/image-\\d+");
+    }
+
+    private static List<Path> journalSegments(Server server) throws IOException {
+        return server.files("meta/journal/.*/log_[^/]+");
+    }
+
+    private List<Path> logSegments(Server server) throws IOException {
+        return server.files(replicas(large) + "/log/\\w+\\.log");
+    }
+
+    private Set<Long> generations(Server server) {
+        int appId = Objects.requireNonNull(loaded.get(LoadMode.REPLACE)).id();
+        return Set.copyOf(Json.numbers(cluster.command(server, "replica.generations", String.valueOf(appId)), "id"));
+    }
+
+    /** The ids of the apps that have a directory on the server, including those that wait for deletion. */
+    private static Set<Integer> replicaIds(Server server) throws IOException {
+        return server.files("replica/\\d+\\.[^/]+").stream()
+                .map(path -> Integer.parseInt(path.getFileName().toString().replaceFirst("\\..*", "")))
+                .collect(Collectors.toSet());
+    }
+
+    private List<Long> storedCheckpoints() {
+        return cluster.admin().checkpoints().list(merged.name()).stream()
+                .map(StoredCheckpoint::epoch)
+                .toList();
+    }
+
+    private List<Integer> appIds(AppStatus status) {
+        return cluster.admin().listApps(status).stream().map(AppInfo::getAppId).toList();
+    }
+
+    private static String replicas(ModeledApp app) {
+        return "replica/" + app.id() + "\\.\\d+";
+    }
+
+    /** About that many rows, with the keys of the given day. A third of them expire within a week from today. */
+    private Map<String, Value> randomRows(int keysOfDay, int count) {
+        Map<String, Value> rows = new TreeMap<>();
+        for (int i = 0; i < count; i++) {
+            String key = "key%05d".formatted(keysOfDay * NEW_KEYS_PER_DAY + random.nextInt(KEYS_IN_USE));
+            int lastDay = random.nextInt(3) == 0 ? cluster.clock().day() + random.nextInt(7) : Value.FOREVER;
+            rows.put(key, new Value(randomText(), lastDay));
+        }
+        return rows;
+    }
+
+    /** 100 characters that do not compress, so that they can be found in an SST file. */
+    private String randomText() {
+        return random.ints(100, '!', '~')
+                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                .toString();
+    }
+}

@@ -1,0 +1,147 @@
+package dev.sluice.integration.aging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.dist.Sluice;
+import dev.sluice.dist.logging.FatalErrors;
+import dev.sluice.integration.process.QuickStart;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A server process that runs from the shipped configuration file, whose relative data directory lies in its working directory. */
+final class Server {
+    private final String kind;
+    private final HostPort address;
+    private final Path home;
+    private final Map<String, String> overrides;
+    private final SteppedClock clock;
+    private @Nullable Process process;
+    private int disk;
+
+    /** @param kind {@code meta-server} or {@code replica-server} */
+    Server(String kind, HostPort address, Path home, Map<String, String> overrides, SteppedClock clock) {
+        this.kind = kind;
+        this.address = address;
+        this.home = home;
+        this.overrides = overrides;
+        this.clock = clock;
+    }
+
+    HostPort address() {
+        return address;
+    }
+
+    private Path log() {
+        return home.resolve("server.log");
+    }
+
+    /** The lines of all runs of the server that contain the text. */
+    List<String> logLines(String text) throws IOException {
+        try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
+            return lines.filter(line -> line.contains(text)).toList();
+        }
+    }
+
+    void start() throws IOException {
+        // A killed process leaves the native library that it unpacked.
+        Path temporary = home.resolve("tmp");
+        new LocalFileSystem().deleteTree(temporary);
+        Files.createDirectories(temporary);
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(QuickStart.JVM_OPTIONS);
+        command.addAll(FatalErrors.JVM_OPTIONS);
+        command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-Djava.io.tmpdir=" + temporary));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Sluice.class.getName(), kind));
+        command.add("--config=" + Path.of("../config", kind + ".ini").toRealPath());
+        command.add("--end-with-parent");
+        overrides.forEach((name, value) -> command.add("-D" + name + "=" + value));
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(home.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
+        builder.environment().putAll(clock.environment());
+        process = builder.start();
+    }
+
+    /** Sends SIGTERM, as a service manager does, and expects a clean exit. */
+    void stop() throws IOException, InterruptedException {
+        Process running = Objects.requireNonNull(process);
+        running.toHandle().destroy();
+        assertThat(running.waitFor(1, TimeUnit.MINUTES)).as("%s stops", this).isTrue();
+        assertThat(running.exitValue()).as("exit code of %s", this).isZero();
+        kill();
+    }
+
+    /** Sends SIGKILL, if the server runs. */
+    void kill() throws IOException, InterruptedException {
+        if (process != null) {
+            process.destroyForcibly().waitFor();
+            clock.cleanUpAfter(process);
+            process = null;
+        }
+    }
+
+    void eraseDisk() throws IOException {
+        new LocalFileSystem().deleteTree(home.resolve("data"));
+        disk++;
+    }
+
+    /** Changes whenever the disk is erased. */
+    int disk() {
+        return disk;
+    }
+
+    void requireRunning() {
+        if (process != null && !process.isAlive()) {
+            throw new IllegalStateException(this + " ended with exit code " + process.exitValue() + ", see " + log());
+        }
+    }
+
+    /** The files and directories whose path below {@code data} matches, sorted. The server may delete files meanwhile. */
+    List<Path> files(String pattern) throws IOException {
+        Path data = home.resolve("data");
+        List<Path> found = new ArrayList<>();
+        Files.walkFileTree(data, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                return visitFile(directory, attributes);
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                if (data.relativize(file).toString().matches(pattern)) {
+                    found.add(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
+                return e instanceof NoSuchFileException ? FileVisitResult.CONTINUE : super.visitFileFailed(file, e);
+            }
+        });
+        found.sort(null);
+        return found;
+    }
+
+    @Override
+    public String toString() {
+        return home.getFileName().toString();
+    }
+}
