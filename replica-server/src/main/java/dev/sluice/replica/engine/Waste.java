@@ -1,6 +1,5 @@
 package dev.sluice.replica.engine;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
@@ -47,18 +46,16 @@ final class Waste {
         if (isLargeShare(expiredBytes, bytes)) {
             return Optional.of(expiredBytes + " bytes of rows have expired, in files of " + bytes + " bytes");
         }
-        // The lowest level comes first. Files in level 0 overlap each other, so there the largest alone is the base.
-        List<Table> sorted = tables.stream()
-                .sorted(Comparator.comparingInt(Table::level)
-                        .thenComparingLong(Table::bytes)
-                        .reversed())
+        int lowest = tables.stream().mapToInt(Table::level).max().orElseThrow();
+        if (lowest == 0) {
+            // RocksDB does not compact the lowest occupied level by age.
+            return tables.size() > 1 ? Optional.of("all " + tables.size() + " files are in level 0") : Optional.empty();
+        }
+        List<Table> base =
+                tables.stream().filter(table -> table.level() == lowest).toList();
+        List<Table> above = tables.stream()
+                .filter(table -> table.level() < lowest && table.isSettled())
                 .toList();
-        int lowest = sorted.get(0).level();
-        List<Table> base = lowest == 0
-                ? sorted.subList(0, 1)
-                : sorted.stream().filter(table -> table.level() == lowest).toList();
-        List<Table> above =
-                sorted.stream().skip(base.size()).filter(Table::isSettled).toList();
         long suspectEntries = sum(above, Table::entries) + sum(base, Table::obsoleteEntries);
         if (isLargeShare(suspectEntries, estimateEntries(base))
                 || isLargeShare(sum(above, Table::bytes), sum(base, Table::bytes))) {

@@ -141,6 +141,20 @@ final class EngineSpaceTest {
     }
 
     @Test
+    void filesThatAreAllInLevel0AreCompactedOnce() {
+        try (Engine engine = open(false)) {
+            engine.apply(1, rows(0, ROWS, StoredValue.NEVER));
+            engine.flush();
+            engine.apply(2, rows(0, 1, StoredValue.NEVER));
+            engine.flush();
+            assertThat(engine.findWaste()).contains("all 2 files are in level 0");
+
+            engine.compact(Engine.ANY_LEVEL, true);
+            assertThat(engine.findWaste()).isEmpty();
+        }
+    }
+
+    @Test
     void aFewWritesDoNotCauseACompaction() {
         try (Engine engine = open(false)) {
             load(engine, rows(0, ROWS, StoredValue.NEVER));
