@@ -4,6 +4,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
@@ -91,13 +92,20 @@ final class Calls {
                 : StoredValue.expiryNow(context.loop().wallMs()) + ttlSeconds;
     }
 
+    /** A long key is cut, so that it does not bury the cause of an error. */
+    private static String printed(byte[] key) {
+        int bytesMax = 200;
+        return key.length <= bytesMax
+                ? EscapedBytes.print(key)
+                : EscapedBytes.print(Arrays.copyOf(key, bytesMax)) + "… (" + key.length + " bytes)";
+    }
+
     String described(byte[] hashKey) {
-        return "hash key '" + EscapedBytes.print(hashKey) + "' of table '" + table + "'";
+        return "hash key '" + printed(hashKey) + "' of table '" + table + "'";
     }
 
     String described(byte[] hashKey, byte[] sortKey) {
-        return "row '" + EscapedBytes.print(hashKey) + "' : '" + EscapedBytes.print(sortKey) + "' of table '" + table
-                + "'";
+        return "row '" + printed(hashKey) + "' : '" + printed(sortKey) + "' of table '" + table + "'";
     }
 
     static void expectOk(Supplier<String> what, int storageStatus, String server) {

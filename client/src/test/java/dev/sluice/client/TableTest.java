@@ -90,6 +90,15 @@ class TableTest {
                 .isEqualTo(1);
     }
 
+    @Test
+    void anErrorShowsOnlyTheStartOfALongKey() {
+        cluster.refuse(primary(), ErrorCode.ERR_BUSY);
+
+        CompletableFuture<Void> put = orders.put(bytes("k"), bytes("s".repeat(60_000)), bytes("2"));
+
+        assertFails(put, ErrorCode.ERR_BUSY, "'k' : '" + "s".repeat(200) + "… (60000 bytes)' of table 'orders'");
+    }
+
     @ParameterizedTest
     @EnumSource(
             value = ErrorCode.class,

@@ -101,10 +101,11 @@ final class PendingCall<R extends TBase<?, ?>> {
         if (!frameOfReply.error().isOk()) {
             String why = frameOfReply.error() == ErrorCode.ERR_ACL_DENY
                     ? " is denied to this client; the log of the server says as whom it came, and which right it lacks"
-                    : " was answered with a header error";
+                    : " was refused";
             if (frameOfReply.error() == ErrorCode.ERR_INVALID_DATA
                     && rpc.taskCode().startsWith(DataRpcs.PREFIX)) {
-                why += "; a write gets this error if it is longer than the server's max_allowed_write_size";
+                why +=
+                        "; a write gets this error if it is longer than the server's max_allowed_write_size (1 MiB by default)";
             }
             String message = MessageCodec.readErrorMessage(frameOfReply.result());
             future.completeExceptionally(

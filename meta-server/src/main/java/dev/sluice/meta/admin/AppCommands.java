@@ -178,7 +178,7 @@ final class AppCommands {
 
     private static Optional<String> findProblemOfName(MetaState state, String newName) {
         if (!AppNames.isAllowed(newName)) {
-            return Optional.of("the new name is empty, too long, or not fit to be part of a path");
+            return Optional.of("the new name is empty, too long, or not fit to be part of a path: " + AppNames.RULE);
         }
         return state.findApp(newName).map(app -> "app(" + newName + ") exists already");
     }

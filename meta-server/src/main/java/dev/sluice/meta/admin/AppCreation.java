@@ -86,7 +86,7 @@ public final class AppCreation {
     private Optional<String> findProblem(String name, CreateAppOptions options) {
         int partitionsMax = config.get(AdminOptions.MAX_ALLOWED_PARTITION_COUNT);
         if (!AppNames.isAllowed(name)) {
-            return Optional.of("the name is empty, too long, or not fit to be part of a path");
+            return Optional.of("the name is empty, too long, or not fit to be part of a path: " + AppNames.RULE);
         }
         if (options.getPartitionCount() < 1 || options.getPartitionCount() > partitionsMax) {
             return Optional.of("partition count " + options.getPartitionCount() + ", expected 1 to " + partitionsMax);

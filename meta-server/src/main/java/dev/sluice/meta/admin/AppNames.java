@@ -4,6 +4,9 @@ package dev.sluice.meta.admin;
 final class AppNames {
     private static final int LENGTH_MAX = 255;
 
+    /** What a refusal tells the user. */
+    static final String RULE = "use 1 to " + LENGTH_MAX + " characters, without slashes or control characters";
+
     private AppNames() {}
 
     static boolean isAllowed(String name) {
