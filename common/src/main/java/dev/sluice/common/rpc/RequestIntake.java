@@ -116,17 +116,24 @@ final class RequestIntake {
         return reserved;
     }
 
-    /** A large frame gets a buffer of its own, so that the connection's input buffer stays small. */
+    /**
+     * A large frame gets a buffer of its own, so that the connection's input buffer stays small. It grows with the bytes that arrive:
+     * the announced length may be garbage.
+     */
     private boolean isComplete(ByteBuf in, int frameBytes) {
         ByteBuf large = largeFrame;
         if (large == null) {
             if (in.readableBytes() >= frameBytes || frameBytes <= MemoryBudget.SMALL_BYTES) {
                 return in.readableBytes() >= frameBytes;
             }
-            large = ctx.alloc().ioBuffer(frameBytes, frameBytes);
+            large = ctx.alloc().ioBuffer(0, frameBytes);
             largeFrame = large;
         }
-        large.writeBytes(in, Math.min(in.readableBytes(), frameBytes - large.readableBytes()));
+        int arrived = Math.min(in.readableBytes(), frameBytes - large.readableBytes());
+        if (arrived > large.writableBytes()) {
+            large.capacity((int) Math.min(frameBytes, 4L * (large.readableBytes() + arrived)));
+        }
+        large.writeBytes(in, arrived);
         return large.readableBytes() == frameBytes;
     }
 
