@@ -129,9 +129,14 @@ class MembersTest {
 
         List<RatisOptions.Member> onlyItself =
                 List.of(list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), freePort()));
-        open(0, onlyItself, follower.directory()).start();
+        Opened restarted = open(0, onlyItself, follower.directory());
+        restarted.start();
 
         awaitMembers(3);
+        // Ratis may take 5 s to close its old connection, longer than a hand-over waits.
+        int before = promised.size();
+        awaitPromises(2);
+        await().atMost(PATIENCE).until(() -> restarted.running().heard().entries.contains(promised.get(before + 1)));
         change(leader -> leader.handOverTo(find(leader, follower.address())));
 
         await().atMost(PATIENCE).until(() -> leader().address().equals(follower.address()));
