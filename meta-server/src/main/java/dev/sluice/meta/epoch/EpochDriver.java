@@ -51,6 +51,9 @@ public final class EpochDriver implements StateListener, ReportListener {
     /** A new leader has heard of all partitions by then. If they have not ended the same epoch, they end another one. */
     private static final long UNEVEN_MS_MAX = 2_000;
 
+    /** More epochs than an earlier leader can have given without this one hearing of them. */
+    private static final long UNHEARD_EPOCHS_MAX = 128;
+
     private final MetaLeader leader;
     private final EventLoop loop;
     private final Consumer<NodeStreamDown> nodes;
@@ -59,6 +62,8 @@ public final class EpochDriver implements StateListener, ReportListener {
     private final Set<Integer> toTell = new HashSet<>();
     private long term;
     private long newest;
+    /** Epochs up to here are skipped, because an earlier leader may have given them. */
+    private long skippedTo;
     /** Apps have changed since they were looked at. */
     private boolean isStale;
 
@@ -112,14 +117,26 @@ public final class EpochDriver implements StateListener, ReportListener {
         this.nodes = nodes;
     }
 
-    /** The newest epoch that was given or heard of. */
+    /** The newest epoch that was given, heard of or skipped. The next one must be higher. */
     public long newest() {
-        return newest;
+        return Math.max(newest, skippedTo);
+    }
+
+    /**
+     * Marks are not journaled, and only the clock keeps the epochs of two leaders apart. While epochs are ahead of the clock, both
+     * would count on from the same one, and give one number to a mark and a publish. So this leader leaves a gap. The gap depends on
+     * the term, because the next leader may count on from the same epoch too.
+     */
+    private void skipAfter(long epochOfEarlierLeader) {
+        if (epochOfEarlierLeader > loop.wallMs()) {
+            skippedTo = Math.max(skippedTo, epochOfEarlierLeader + UNHEARD_EPOCHS_MAX * (1 + term % 8));
+        }
     }
 
     @Override
     public void onLeading(long newTerm, MetaState state) {
         term = newTerm;
+        skipAfter(Math.max(newest, state.loads().lastTick()));
         isStale = true;
         tick(newTerm);
     }
@@ -178,6 +195,9 @@ public final class EpochDriver implements StateListener, ReportListener {
      * the newest that is committed.
      */
     private void onEnded(HostPort node, int appId, long epoch, List<Integer> partitions) {
+        if (epoch > Math.max(newest, leader.state().loads().lastTick())) {
+            skipAfter(epoch);
+        }
         newest = Math.max(newest, epoch);
         Driven app = driven(appId);
         List<Integer> led = partitions.stream()
@@ -289,7 +309,7 @@ public final class EpochDriver implements StateListener, ReportListener {
     }
 
     private long begin(MetaState state, Set<Integer> which) {
-        long epoch = state.loads().nextTick(Math.max(loop.wallMs(), newest + 1));
+        long epoch = state.loads().nextTick(Math.max(loop.wallMs(), newest() + 1));
         newest = epoch;
         for (int appId : which) {
             Driven app = driven(appId);
