@@ -13,13 +13,18 @@ final class PublishTime {
 
     private PublishTime() {}
 
+    /** True if the primary's clock decides which rows the publish overwrites. */
+    static boolean isNeeded(Publish publish, int format) {
+        return publish.mode() == LoadMode.BEHIND && format >= SINCE_FORMAT;
+    }
+
     /**
      * The epoch is normally the time of the leader's decision. It is preferred, because all replicas have prepared for it. It is used
      * only if the clock confirms it: once a leader's clock has been ahead, epochs stay ahead.
      */
     static Publish stamp(Publish publish, long nowMs, int format) {
         boolean isConfirmed = publish.epoch() <= nowMs && nowMs - publish.epoch() <= EPOCH_AGE_MS_MAX;
-        if (publish.mode() != LoadMode.BEHIND || format < SINCE_FORMAT || isConfirmed) {
+        if (!isNeeded(publish, format) || isConfirmed) {
             return publish;
         }
         return new Publish(publish.loadId(), publish.mode(), publish.epoch(), publish.manifestDigest(), nowMs);

@@ -117,10 +117,20 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
 
     @Override
     public void proposePublish(Publish publish, BiConsumer<@Nullable Long, @Nullable RuntimeException> done) {
-        loop().execute(() -> replica.publish(
-                withTime(publish),
-                (decree, error) -> done.accept(
-                        decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId()))));
+        loop().execute(() -> {
+            if (PublishTime.isNeeded(publish, services.format().getAsInt())
+                    && !services.agreedClock().isSettled()) {
+                done.accept(
+                        null,
+                        new IllegalStateException(
+                                "waiting until the cluster confirms this server's clock; if this lasts, run 'sluice doctor'"));
+                return;
+            }
+            replica.publish(
+                    withTime(publish),
+                    (decree, error) -> done.accept(
+                            decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId())));
+        });
     }
 
     @Override

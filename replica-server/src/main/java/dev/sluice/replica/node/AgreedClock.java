@@ -16,7 +16,12 @@ public final class AgreedClock {
     private volatile @Nullable Sample sample;
 
     private record Sample(
-            long leaderWallMs, long receivedAtMs, long validMs, boolean leaderConfirmed, boolean nodeConfirmed) {
+            long leaderWallMs,
+            long ownWallMs,
+            long receivedAtMs,
+            long validMs,
+            boolean leaderConfirmed,
+            boolean nodeConfirmed) {
         /** Stands still once the sample is stale, which can only make the result earlier. */
         long leaderMs(long nowMs) {
             return leaderWallMs + Math.min(nowMs - receivedAtMs, validMs);
@@ -37,6 +42,7 @@ public final class AgreedClock {
         sample = reply.isSetWallMs()
                 ? new Sample(
                         reply.getWallMs(),
+                        clock.wallMs(),
                         clock.nowMs(),
                         validMs,
                         reply.isLeaderClockConfirmed(),
@@ -76,6 +82,21 @@ public final class AgreedClock {
             return known.leaderConfirmed() ? leaderMs : ownMs;
         }
         return Math.min(ownMs, leaderMs);
+    }
+
+    /**
+     * False while {@link #earlierMs} may be far off: the leader's time is unknown or stale, the local clock has been stepped since the
+     * last heartbeat, or the other servers contradict both this server and the leader, as when the two share a machine.
+     */
+    public boolean isSettled() {
+        Sample known = sample;
+        long nowMs = clock.nowMs();
+        if (known == null || !known.isFresh(nowMs)) {
+            return false;
+        }
+        long ownMs = clock.wallMs();
+        boolean wasStepped = !ClockTolerance.agree(ownMs, known.ownWallMs() + nowMs - known.receivedAtMs());
+        return !wasStepped && (known.leaderConfirmed() || !ClockTolerance.agree(ownMs, known.leaderMs(nowMs)));
     }
 
     /** How far the local clock is ahead of the leader's; negative if behind. Empty while the leader's time is unknown or stale. */

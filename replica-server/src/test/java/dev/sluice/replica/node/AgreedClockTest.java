@@ -74,6 +74,22 @@ class AgreedClockTest {
         assertThat(clock.earlierMs()).isEqualTo(time.wallMs());
     }
 
+    /** When all clocks are stepped together, the leader's time from before the step is a day behind. */
+    @Test
+    void theTimeIsNotSettledBetweenAStepAndTheNextHeartbeat() {
+        assertThat(clock.isSettled()).isFalse();
+        hear(0, true, true);
+        assertThat(clock.isSettled()).isTrue();
+
+        time.stepWallClock(DAY_MS);
+        assertThat(clock.isSettled()).isFalse();
+
+        hear(-DAY_MS, true, false);
+        assertThat(clock.isSettled()).as("the leader's clock is confirmed").isTrue();
+        hear(0, false, false);
+        assertThat(clock.isSettled()).as("the leader shares the wrong clock").isFalse();
+    }
+
     private void hear(long leaderAheadMs, boolean leaderConfirmed, boolean nodeConfirmed) {
         clock.onBeatReply(
                 new BeatReply(1, 1)
