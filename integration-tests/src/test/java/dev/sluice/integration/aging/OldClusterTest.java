@@ -150,10 +150,16 @@ final class OldClusterTest {
                 this::assertNoReplicaFailed);
     }
 
-    /** A failed replica is repaired from the others, which hides its failure from the comparisons. */
+    /**
+     * A failed replica is repaired from the others, which hides its failure from the comparisons. One failure is by design: a learner
+     * that is promoted just as a load is published that it has not staged steps out again, and learns from a RocksDB checkpoint.
+     */
     private void assertNoReplicaFailed() {
         assertThat(cluster.servers())
-                .allSatisfy(server -> assertThat(server.logLines("-> ERROR")).isEmpty());
+                .allSatisfy(server -> assertThat(server.logLines("-> ERROR"))
+                        .filteredOn(line -> !line.contains("made a member, and needs a checkpoint")
+                                && !line.contains("are not staged here"))
+                        .isEmpty());
     }
 
     private void loadAll(int day, @Nullable Incident incident) throws Exception {
