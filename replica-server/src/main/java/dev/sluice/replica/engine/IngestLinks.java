@@ -4,6 +4,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
@@ -49,11 +50,20 @@ final class IngestLinks {
             inodes.add(inode(file));
         }
         for (Path file : live) {
-            if (Files.exists(file) && inodes.contains(inode(file))) {
+            if (isOneOf(inodes, file)) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** False if a compaction has just deleted the file. Its rows may then be ingested again, which gives the same result. */
+    private static boolean isOneOf(Set<Object> inodes, Path live) throws IOException {
+        try {
+            return inodes.contains(inode(live));
+        } catch (NoSuchFileException e) {
+            return false;
+        }
     }
 
     private static Object inode(Path file) throws IOException {
