@@ -99,7 +99,7 @@ final class Faults {
         }
     }
 
-    /** In some runs, for which the others need not be drawn anew: one server's wall clock is wrong for a while. */
+    /** In some runs, one server's wall clock is wrong for a while. The other random choices of a seed stay the same. */
     void misadjustClock() {
         Chance ofClocks = cluster.chance().fork("clocks");
         if (ofClocks.oneIn(3)) {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Puts directories of replicas out of the way: renamed at once, deleted after a delay. The name says when it was renamed, so
- * that a restart goes on waiting where the last run was. Only the {@link AgreedClock} counts: a directory whose name has no time, or one
+ * that the delay continues after a restart. Only the {@link AgreedClock} counts: a directory whose name has no time, or one
  * in the future, is renamed again once the clocks agree.
  */
 final class Garbage {
