@@ -43,6 +43,7 @@ struct PublishMutation {
     3: i64 epoch;
     4: required string manifestDigest;  // of this partition's manifest; of a rollback: the generation's id
     5: optional i64 timeMs;             // since format 7, for mode behind: when existing rows count as expired; unset: the epoch
+    6: optional bool restore;           // for mode replace: the replaced generation was never served; older servers ignore it
 }
 
 // Exactly one of rows, publish and kind is set; none: a mutation that changes nothing.

@@ -8,6 +8,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -26,8 +27,10 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
      * One generation of one partition.
      *
      * @param writes rows written since it became current; 0 if it is not
+     * @param replacedBy id of the load or rollback that last ended its service; 0 if it is current, or if that was not recorded
+     * @param empty it is not current and is known to hold no rows
      */
-    record Generation(boolean current, long writes) {}
+    record Generation(boolean current, long writes, long replacedBy, boolean empty) {}
 
     /** Asks every primary; {@link ShellFailure} if one of them cannot be asked or does not answer so. */
     static AppGenerations ask(AdminClient admin, String app) {
@@ -49,7 +52,9 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
                                 each.path("id").asLong(),
                                 new Generation(
                                         each.path("current").asBoolean(),
-                                        each.path("writes").asLong()));
+                                        each.path("writes").asLong(),
+                                        each.path("replaced_by").asLong(),
+                                        each.path("empty").asBoolean()));
                     }
                 }
             }
@@ -71,21 +76,47 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         }
     }
 
-    /** The newest generation that every partition keeps, and none has as its current one; {@link ShellFailure} if there is none. */
-    long newestToGoBackTo() {
-        TreeSet<Long> common = new TreeSet<>(everywhere());
-        partitions
-                .values()
-                .forEach(kept -> kept.forEach((id, generation) -> {
-                    if (generation.current()) {
-                        common.remove(id);
-                    }
-                }));
-        if (common.isEmpty()) {
-            throw new ShellFailure("no partition-wide generation of app '" + app + "' is kept beside the current one: "
-                    + "there is nothing to roll back to (loads of mode replace make one, kept by count and age)");
+    /** The generation that every partition served before its current one; {@link ShellFailure} if that is gone or uncertain. */
+    long previous() {
+        TreeSet<Long> found = new TreeSet<>();
+        partitions.forEach((index, kept) -> found.add(previous(index, kept)));
+        if (found.size() > 1) {
+            throw mustBeNamed("its partitions served different generations before their current ones: " + found);
         }
-        return common.last();
+        return found.first();
+    }
+
+    private long previous(int index, SortedMap<Long, Generation> kept) {
+        List<Map.Entry<Long, Generation>> others = kept.entrySet().stream()
+                .filter(each -> !each.getValue().current())
+                .toList();
+        Map.Entry<Long, Generation> last = others.stream()
+                .max(Comparator.comparingLong(each -> each.getValue().replacedBy()))
+                .orElseThrow(() -> new ShellFailure("partition " + index + " of app '" + app
+                        + "' keeps no generation that it served before the current one: "
+                        + "there is nothing to roll back to (loads of mode replace make one, kept by count and age)"));
+        if (last.getValue().replacedBy() == 0) {
+            if (others.size() > 1) {
+                throw mustBeNamed("an older release replaced its generations, and did not record their order");
+            }
+            if (last.getValue().empty() && isEmptyEverywhere(last.getKey())) {
+                throw mustBeNamed(
+                        "generation " + last.getKey()
+                                + " is empty, and an older release did not record whether it was served or only preceded a restore");
+            }
+        }
+        return last.getKey();
+    }
+
+    private boolean isEmptyEverywhere(long id) {
+        return partitions.values().stream()
+                .map(kept -> kept.get(id))
+                .allMatch(generation -> generation == null || generation.empty());
+    }
+
+    private ShellFailure mustBeNamed(String reason) {
+        return new ShellFailure("the previous generation of app '" + app + "' is not known: " + reason
+                + "; choose a generation from query_generations and name it with -g");
     }
 
     /** {@link ShellFailure} if a partition does not keep that generation. */

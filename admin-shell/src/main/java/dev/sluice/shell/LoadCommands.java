@@ -327,11 +327,16 @@ final class LoadCommands {
 
         @Override
         public Integer call() {
-            TextTable table = TextTable.columns("generations", "pidx", "generation", "current", "writes_since");
+            TextTable table =
+                    TextTable.columns("generations", "pidx", "generation", "current", "writes_since", "replaced_by");
             AppGenerations.ask(session.admin(), app.require())
                     .partitions()
                     .forEach((index, kept) -> kept.forEach((id, generation) -> table.add(
-                            index, id, generation.current(), generation.current() ? generation.writes() : "-")));
+                            index,
+                            id,
+                            generation.current(),
+                            generation.current() ? generation.writes() : "-",
+                            generation.replacedBy() == 0 ? "-" : generation.replacedBy())));
             session.print(json, table);
             return Shell.DONE;
         }
@@ -351,7 +356,7 @@ final class LoadCommands {
         @Option(
                 names = {"-g", "--generation"},
                 paramLabel = "ID",
-                description = "Which one, see query_generations (default: the newest that is not current).")
+                description = "Which one, see query_generations (default: the one served before the current one).")
         private Long generation;
 
         @Option(
@@ -372,7 +377,7 @@ final class LoadCommands {
         public Integer call() {
             String name = app.require();
             AppGenerations kept = AppGenerations.ask(session.admin(), name);
-            long target = generation == null ? kept.newestToGoBackTo() : generation;
+            long target = generation == null ? kept.previous() : generation;
             kept.requireKept(target);
             long hidden = kept.writesHiddenBy(target);
             if (hidden > 0 && !hideWrites) {

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
+import dev.sluice.replica.engine.ServingOrder;
 import java.util.List;
 
 /**
@@ -30,11 +32,18 @@ record GenerationsCommand(Replicas replicas) {
                 one.put("gpid", replica.gpid().toString());
                 one.put("role", replica.view().role().name());
                 ArrayNode kept = one.putArray("generations");
-                for (GenerationInfo each : replica.engine().generations()) {
-                    kept.addObject()
-                            .put("id", each.id())
-                            .put("current", each.isCurrent())
-                            .put("writes", each.writes());
+                Engine engine = replica.engine();
+                List<GenerationInfo> generations = engine.generations();
+                ServingOrder order = engine.servingOrder();
+                for (GenerationInfo each : generations) {
+                    if (order.wasServed(each.id())) {
+                        kept.addObject()
+                                .put("id", each.id())
+                                .put("current", each.isCurrent())
+                                .put("writes", each.writes())
+                                .put("replaced_by", order.replacedBy(each.id()))
+                                .put("empty", engine.isEmptyGeneration(each.id()));
+                    }
                 }
             }
         }

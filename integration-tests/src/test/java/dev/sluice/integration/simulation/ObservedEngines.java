@@ -5,6 +5,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.CompactionMark;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
@@ -136,6 +137,11 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         @Override
         public List<GenerationInfo> generations() {
             return engine.generations();
+        }
+
+        @Override
+        public ServingOrder servingOrder() {
+            return engine.servingOrder();
         }
 
         @Override

@@ -11,6 +11,7 @@ import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Save;
@@ -86,6 +87,12 @@ final class StartCheck {
                     ErrorCode.ERR_INCONSISTENT_STATE,
                     "app " + app.name() + " keeps values of version " + appVersion + ", file sets have version "
                             + valueVersion);
+        }
+        if (mode == LoadMode.ROLLBACK && RestoreEnvs.isUnderWay(app.envs())) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_STATE,
+                    "the restore of app '" + app.name()
+                            + "' has not finished, so there is nothing to roll back to: run restore_app again, or drop the app");
         }
         if (mode == LoadMode.ROLLBACK && request.isDryRun()) {
             throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "a rollback has nothing to try: it fetches nothing");

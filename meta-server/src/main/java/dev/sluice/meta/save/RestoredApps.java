@@ -1,6 +1,7 @@
 package dev.sluice.meta.save;
 
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
@@ -22,10 +23,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class RestoredApps implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(RestoredApps.class);
-    private static final String MARK = "restore.under_way";
 
     /** The envs of an app until it is open. */
-    static final Map<String, String> CLOSED = Map.of(MARK, "true", "replica.deny_client_request", "reconfig*all");
+    static final Map<String, String> CLOSED =
+            Map.of(RestoreEnvs.UNDER_WAY, "true", "replica.deny_client_request", "reconfig*all");
 
     private static final long RETRY_MS = 1_000;
 
@@ -50,7 +51,7 @@ public final class RestoredApps implements StateListener {
 
     /** True until it is open to clients. */
     static boolean isClosed(App app) {
-        return app.envs().containsKey(MARK);
+        return RestoreEnvs.isUnderWay(app.envs());
     }
 
     private static boolean hasSucceeded(AppLoad load) {

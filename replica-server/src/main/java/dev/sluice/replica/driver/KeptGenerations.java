@@ -6,8 +6,8 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.node.AgreedClock;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drops generations of a replica that are not current: those beyond the number that is kept, oldest first, and those that have
+ * Drops generations of a replica that are not current: those beyond the number that is kept, least recently served first, and those that have
  * been kept long enough. The time counts on the {@link AgreedClock} from when this replica first saw that they are not current, and
  * survives restarts. Belongs to the replica's event loop; the engine works on the maintenance pool.
  */
@@ -42,6 +42,8 @@ final class KeptGenerations {
 
     private long nextAtMs;
     private boolean working;
+    /** Handed to the maintenance pool. A rollback must not count on these, although the engine may still list them. */
+    private volatile List<Long> dropping = List.of();
 
     KeptGenerations(
             Gpid gpid,
@@ -69,19 +71,31 @@ final class KeptGenerations {
             work(() -> {});
             return;
         }
-        List<Long> others = engine.generations().stream()
+        ServingOrder order = engine.servingOrder();
+        List<Long> others = order.oldestFirst(engine.generations().stream()
                 .filter(each -> !each.isCurrent())
                 .map(GenerationInfo::id)
-                .toList();
+                .toList());
         OptionalLong agreedMs = clock.agreedMs();
-        Map<Long, Long> times = dated(others, known, agreedMs);
-        List<Long> tooMany = tooMany(others, times, agreedMs, envs);
+        Map<Long, Long> times =
+                dated(others.stream().map(id -> timeKey(order, id)).toList(), known, agreedMs);
+        List<Long> tooMany = tooMany(others, order, times, agreedMs, envs);
         if (!tooMany.isEmpty() || !times.equals(known)) {
+            dropping = tooMany;
             work(() -> {
-                tooMany.forEach(id -> drop(engine, id));
+                drop(engine, tooMany);
                 progress.saveReplacedAtMs(times);
             });
         }
+    }
+
+    boolean isDropping(long id) {
+        return dropping.contains(id);
+    }
+
+    /** A time belongs to the switch that replaced the generation, so a generation that is served again gets a new time. */
+    private static long timeKey(ServingOrder order, long id) {
+        return Math.max(id, order.replacedBy(id));
     }
 
     /** Runs the task on the maintenance pool, and then takes over the saved times. */
@@ -92,18 +106,23 @@ final class KeptGenerations {
             Map<Long, Long> saved = progress.replacedAtMs();
             loop.execute(() -> {
                 replacedAtMs = saved;
+                dropping = List.of();
                 working = false;
             });
         });
     }
 
-    private void drop(Engine engine, long id) {
-        try {
-            if (engine.dropGeneration(id)) {
-                LOG.info("{}: generation {} is dropped: enough newer ones are kept, or its time is over", gpid, id);
+    /** Stops at the first failure, so that no generation outlives one that was served after it. */
+    private void drop(Engine engine, List<Long> oldestFirst) {
+        for (long id : oldestFirst) {
+            try {
+                if (engine.dropGeneration(id)) {
+                    LOG.info("{}: generation {} is dropped: enough newer ones are kept, or its time is over", gpid, id);
+                }
+            } catch (EngineException e) {
+                LOG.warn("{}: generation {} cannot be dropped; it is tried again", gpid, id, e);
+                return;
             }
-        } catch (EngineException e) {
-            LOG.warn("{}: generation {} cannot be dropped; it is tried again", gpid, id, e);
         }
     }
 
@@ -119,19 +138,24 @@ final class KeptGenerations {
     }
 
     private List<Long> tooMany(
-            List<Long> others, Map<Long, Long> times, OptionalLong agreedMs, Map<String, String> envs) {
+            List<Long> others,
+            ServingOrder order,
+            Map<Long, Long> times,
+            OptionalLong agreedMs,
+            Map<String, String> envs) {
         long keptMs = number(envs, SECONDS_ENV, settings.keptMs() / 1000) * 1000;
         int beyond = others.size() - (int) Math.min(Integer.MAX_VALUE, number(envs, COUNT_ENV, settings.count()));
-        List<Long> tooMany = new ArrayList<>();
-        // By id, which grows from load to load.
-        for (long id : others) {
-            Long sinceMs = times.get(id);
+        int count = Math.max(0, beyond);
+        for (int index = count; index < others.size(); index++) {
+            long id = others.get(index);
+            Long sinceMs = times.get(timeKey(order, id));
             boolean isOld = sinceMs != null && agreedMs.isPresent() && agreedMs.getAsLong() - sinceMs >= keptMs;
-            if (tooMany.size() < beyond || isOld) {
-                tooMany.add(id);
+            if (isOld || !order.wasServed(id)) {
+                // Older generations go with it: a rollback takes the most recently served one for the previous one.
+                count = index + 1;
             }
         }
-        return tooMany;
+        return others.subList(0, count);
     }
 
     /** An env that is no number is as good as none: it was checked when it was set. */

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
@@ -528,5 +529,17 @@ public final class Replica implements Applier.Listener {
     @Override
     public String toString() {
         return "replica " + gpid + " as " + keeper.view().role();
+    }
+
+    /** True if a rollback can return to the generation. */
+    boolean keepsGeneration(long id) {
+        return !upkeep.isDropping(id)
+                && engine().servingOrder().wasServed(id)
+                && engine().generations().stream().anyMatch(each -> each.id() == id);
+    }
+
+    boolean isBeingRestored() {
+        var app = keeper.app();
+        return app != null && RestoreEnvs.isUnderWay(app.getEnvs());
     }
 }

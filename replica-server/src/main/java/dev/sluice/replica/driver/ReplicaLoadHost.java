@@ -9,6 +9,7 @@ import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.LoadPartReply;
@@ -64,7 +65,7 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
 
     @Override
     public boolean keepsGeneration(long id) {
-        return replica.engine().generations().stream().anyMatch(each -> each.id() == id);
+        return replica.keepsGeneration(id);
     }
 
     @Override
@@ -110,6 +111,11 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
         });
     }
 
+    /** The env alone does not decide: it is removed only some time after the restore, when the next load may have begun. */
+    private boolean isRestore(Publish publish) {
+        return publish.mode() == LoadMode.REPLACE && replica.publishedLoadId() == 0 && replica.isBeingRestored();
+    }
+
     private Publish withTime(Publish publish) {
         return PublishTime.stamp(
                 publish, services.agreedClock().earlierMs(), services.format().getAsInt());
@@ -127,7 +133,7 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
                 return;
             }
             replica.publish(
-                    withTime(publish),
+                    withTime(isRestore(publish) ? publish.asRestore() : publish),
                     (decree, error) -> done.accept(
                             decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId())));
         });

@@ -105,6 +105,10 @@ final class Upkeep {
         expiredRows.onTick(role, app != null && ReplicaDirectory.allowsBehind(app));
     }
 
+    boolean isDropping(long generation) {
+        return keptGenerations.isDropping(generation);
+    }
+
     void close() {
         save.close();
         expiredRows.close();

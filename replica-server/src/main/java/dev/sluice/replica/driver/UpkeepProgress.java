@@ -49,7 +49,7 @@ final class UpkeepProgress {
         }
     }
 
-    /** When each kept generation was first seen not to be current, by id. */
+    /** When each kept generation was first seen not to be current, by the id of the load that replaced it (its own id if that is unknown). */
     synchronized Map<Long, Long> replacedAtMs() {
         read();
         return replacedAtMs;

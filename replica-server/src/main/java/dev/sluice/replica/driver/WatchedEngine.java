@@ -4,6 +4,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
@@ -135,6 +136,16 @@ final class WatchedEngine implements Engine {
     @Override
     public List<GenerationInfo> generations() {
         return engine.generations();
+    }
+
+    @Override
+    public ServingOrder servingOrder() {
+        return engine.servingOrder();
+    }
+
+    @Override
+    public boolean isEmptyGeneration(long id) {
+        return engine.isEmptyGeneration(id);
     }
 
     @Override

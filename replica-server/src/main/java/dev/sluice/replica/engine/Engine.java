@@ -75,6 +75,16 @@ public interface Engine extends ReadableRows, AutoCloseable {
     /** The generations that are kept, the current one among them, by id. */
     List<GenerationInfo> generations();
 
+    /** The order in which the generations were served; as durable as the publishes, and copied with a checkpoint. */
+    default ServingOrder servingOrder() {
+        return ServingOrder.EMPTY;
+    }
+
+    /** True if the generation is kept, is not current, and is known to hold no rows. */
+    default boolean isEmptyGeneration(long id) {
+        return false;
+    }
+
     /**
      * Drops a generation that is not current; snapshots of it stay readable, and its space is free after the last of them.
      * False if it is current or not kept.

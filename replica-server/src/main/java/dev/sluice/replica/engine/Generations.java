@@ -3,6 +3,7 @@ package dev.sluice.replica.engine;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -26,14 +27,22 @@ final class Generations {
 
     private volatile boolean stopped;
     private volatile Generation current;
+    private volatile ServingOrder order;
 
     /** Those that the database has. */
     Generations(Path directory, RocksDatabase database, long publishedLoadId) throws RocksDBException {
         this.directory = directory;
         this.database = database;
         databasePins = new Pins(database::close);
+        long currentId = database.read(Fact.GENERATION);
+        Optional<ServingOrder> recorded = database.readServingOrder();
+        order = recorded.orElse(ServingOrder.EMPTY);
         for (var found : database.generations().entrySet()) {
-            if (found.getKey() > publishedLoadId) {
+            long id = found.getKey();
+            boolean wasPublished = recorded.isPresent()
+                    ? id == currentId || order.replacedBy().containsKey(id)
+                    : id <= publishedLoadId;
+            if (!wasPublished) {
                 // Filled for a publish that did not come: it is filled again if it does.
                 database.dropGeneration(found.getKey());
                 found.getValue().close();
@@ -41,7 +50,7 @@ final class Generations {
                 published.put(found.getKey(), opened(found.getKey(), found.getValue()));
             }
         }
-        current = Objects.requireNonNull(published.get(database.read(Fact.GENERATION)), "checked when opened");
+        current = Objects.requireNonNull(published.get(currentId), "checked when opened");
     }
 
     private Generation opened(long id, ColumnFamilyHandle family) {
@@ -61,6 +70,29 @@ final class Generations {
     /** Of those that are kept, the current one among them. */
     Set<Long> ids() {
         return published.keySet();
+    }
+
+    ServingOrder order() {
+        return order;
+    }
+
+    /** Called for every publish, once its batch is written and before {@link #switchTo}. */
+    void setOrder(ServingOrder next) {
+        order = next;
+    }
+
+    /** See {@link Engine#isEmptyGeneration}. */
+    boolean isEmpty(long id) throws RocksDBException {
+        Generation kept = published.get(id);
+        if (kept == null || kept == current || !kept.pins().pin()) {
+            return false;
+        }
+        try {
+            return !database.hasUnflushedRows(kept.family())
+                    && database.filesOf(kept.family()).isEmpty();
+        } finally {
+            kept.pins().unpin();
+        }
     }
 
     /** Throws if it is not kept. */

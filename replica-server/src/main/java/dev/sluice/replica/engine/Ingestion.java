@@ -4,6 +4,7 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.StepListener.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,6 +72,9 @@ final class Ingestion {
 
     /** Makes the load's rows ready under the generation that is current once it is published. */
     Generation take(Publish publish, List<Path> staged) throws RocksDBException {
+        if (publish.mode() != LoadMode.REPLACE) {
+            dropHidden(); // left by a replace that was never published
+        }
         Generation next = switch (publish.mode()) {
             case MERGE -> ingestIntoCurrent(publish, link(publish, staged).links());
             case BEHIND -> ingestBehind(publish, staged);

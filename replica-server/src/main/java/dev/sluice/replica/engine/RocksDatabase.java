@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -37,6 +38,7 @@ final class RocksDatabase implements AutoCloseable {
     static final long FORMAT_VERSION = 1;
 
     private static final String INTERNAL = "internal";
+    private static final byte[] SERVING_ORDER = "serving_order".getBytes(StandardCharsets.US_ASCII);
 
     /** A number about the rows that is kept in the internal family, under its name. */
     enum Fact {
@@ -322,6 +324,16 @@ final class RocksDatabase implements AutoCloseable {
                 internal,
                 fact.key(),
                 ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+    }
+
+    /** Empty if nothing was published, or if the last publish was applied by a release that did not record the order. */
+    Optional<ServingOrder> readServingOrder() throws RocksDBException {
+        byte @Nullable [] stored = db.get(internal, readAll, SERVING_ORDER);
+        return stored == null ? Optional.empty() : ServingOrder.decode(stored, read(Fact.PUBLISHED_LOAD));
+    }
+
+    void put(WriteBatch batch, ServingOrder order, long publishedLoadId) throws RocksDBException {
+        batch.put(internal, SERVING_ORDER, order.encode(publishedLoadId));
     }
 
     /** Waits while flushes or compactions are behind. */

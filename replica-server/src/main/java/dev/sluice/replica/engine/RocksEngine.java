@@ -277,6 +277,7 @@ final class RocksEngine implements Engine {
             try {
                 Generation next = generations.current();
                 long writes = writesSinceSwitch;
+                ServingOrder order = generations.order();
                 if (publish.loadId() > publishedLoadId) {
                     if (countsWrites(next)) {
                         writes += ingestion.rowsAdded(publish, staged);
@@ -287,6 +288,9 @@ final class RocksEngine implements Engine {
                         database.flush();
                     }
                     next = ingestion.take(publish, staged);
+                    order = order.after(
+                            publish, generations.ids(), generations.current().id(), next.id());
+                    database.put(batch, order, publish.loadId());
                     database.put(batch, Fact.PUBLISHED_LOAD, publish.loadId());
                     database.put(batch, Fact.EPOCH, Math.max(epoch, publish.epoch()));
                     if (next.id() != generations.current().id()) {
@@ -297,6 +301,7 @@ final class RocksEngine implements Engine {
                 database.put(batch, Fact.DECREE, decree);
                 database.write(batch);
                 writesSinceSwitch = writes;
+                generations.setOrder(order);
                 if (next.id() != generations.current().id()) {
                     switchTo(next);
                 }
@@ -339,6 +344,20 @@ final class RocksEngine implements Engine {
             infos.add(new GenerationInfo(id, id == now, id == now ? writesSinceSwitch : 0));
         }
         return infos;
+    }
+
+    @Override
+    public ServingOrder servingOrder() {
+        return generations.order();
+    }
+
+    @Override
+    public boolean isEmptyGeneration(long id) {
+        try {
+            return generations.isEmpty(id);
+        } catch (RocksDBException e) {
+            throw failure(directory, "the files of generation " + id + " cannot be listed", e);
+        }
     }
 
     @Override

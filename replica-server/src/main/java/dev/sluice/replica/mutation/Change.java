@@ -33,11 +33,23 @@ public sealed interface Change {
      * @param manifestDigest of this partition's manifest, so that a replica knows that it staged the same; for a rollback,
      *     which has no files, the id of the generation that is to be current again
      * @param timeMs the wall-clock time at which a load of mode {@code behind} judges whether existing rows have expired
+     * @param isRestore the load fills a restored app, so the generation that it replaces was never served
      */
-    record Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs) implements Mark {
+    record Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs, boolean isRestore)
+            implements Mark {
+        /** A publish that is not part of a restore. */
+        public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs) {
+            this(loadId, mode, epoch, manifestDigest, timeMs, false);
+        }
+
         /** A publish whose epoch is its time, as all were before format 7. */
         public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest) {
             this(loadId, mode, epoch, manifestDigest, epoch);
+        }
+
+        /** The same publish as part of a restore. */
+        public Publish asRestore() {
+            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, true);
         }
 
         /** Of a rollback: the generation that is to be current again. */

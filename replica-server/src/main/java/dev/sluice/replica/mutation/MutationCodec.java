@@ -108,6 +108,9 @@ public final class MutationCodec {
             if (publish.timeMs() != publish.epoch()) {
                 wire.setTimeMs(publish.timeMs());
             }
+            if (publish.isRestore()) {
+                wire.setRestore(true);
+            }
             body.setPublish(wire);
         } else if (change instanceof EpochMark mark) {
             body.setKind(EPOCH_MARK).setEpoch(mark.epoch());
@@ -130,7 +133,8 @@ public final class MutationCodec {
                     mode(publish.getMode()),
                     publish.getEpoch(),
                     publish.getManifestDigest(),
-                    publish.isSetTimeMs() ? publish.getTimeMs() : publish.getEpoch());
+                    publish.isSetTimeMs() ? publish.getTimeMs() : publish.getEpoch(),
+                    publish.isRestore());
         }
         if (body.isSetKind() && body.getKind() == EPOCH_MARK) {
             return new EpochMark(body.getEpoch());

@@ -94,6 +94,51 @@ class KeptGenerationsTest {
         assertThat(generations(node)).hasSize(1);
     }
 
+    @Test
+    void theGenerationThatWasServedLastIsKeptWhateverItsId() throws IOException {
+        OneNode node = new OneNode(DISK1);
+        node.tell(P, 1, SELF, List.of());
+        replace(node);
+        publish(node, new Publish(2, LoadMode.REPLACE, 2, "digest"));
+        publish(node, new Publish(3, LoadMode.ROLLBACK, 3, "1"));
+        publish(node, new Publish(4, LoadMode.REPLACE, 4, "digest"));
+
+        restart(node);
+        node.time.advance(10_000);
+
+        assertThat(generations(node)).extracting(Engine.GenerationInfo::id).containsExactly(1L, 4L);
+    }
+
+    @Test
+    void aGenerationThatIsReplacedAgainIsKeptForTheFullTime() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+        node.time.advance(90_000);
+        publish(node, new Publish(2, LoadMode.ROLLBACK, 2, "0"));
+        publish(node, new Publish(3, LoadMode.REPLACE, 3, "digest"));
+
+        node.time.advance(90_000);
+        assertThat(generations(node)).extracting(Engine.GenerationInfo::id).containsExactly(0L, 3L);
+        node.time.advance(20_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @Test
+    void theGenerationThatARestoreReplacesIsNeverOfferedAndIsDropped() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        publish(node, new Publish(1, LoadMode.REPLACE, 1, "digest").asRestore());
+        assertThat(node.replica(P).keepsGeneration(0)).isFalse();
+
+        node.time.advance(10_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    private static void publish(OneNode node, Publish publish) {
+        Engine engine = node.replica(P).engine();
+        engine.publish(engine.appliedDecree() + 1, publish, List.of());
+        engine.flush();
+    }
+
     private static OneNode keepingFor100Seconds() throws IOException {
         OneNode node = new OneNode(DISK1);
         node.envs = Map.of(KeptGenerations.SECONDS_ENV, "100");
@@ -102,9 +147,7 @@ class KeptGenerationsTest {
     }
 
     private static void replace(OneNode node) {
-        Engine engine = node.replica(P).engine();
-        engine.publish(engine.appliedDecree() + 1, new Publish(1, LoadMode.REPLACE, 1, "digest"), List.of());
-        engine.flush();
+        publish(node, new Publish(1, LoadMode.REPLACE, 1, "digest"));
     }
 
     private static void restart(OneNode node) throws IOException {

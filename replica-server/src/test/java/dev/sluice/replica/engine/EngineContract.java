@@ -485,6 +485,34 @@ abstract class EngineContract {
     }
 
     @Test
+    void theOrderOfServingSurvivesARestart() {
+        try (Engine engine = open()) {
+            engine.publish(1, replacement(7), List.of());
+            engine.publish(2, replacement(8), List.of());
+            engine.publish(3, rollback(9, 7), List.of());
+            engine.publish(4, replacement(10), List.of());
+            engine.publish(5, rollback(11, 10), List.of());
+            engine.flush();
+        }
+        try (Engine engine = open()) {
+            assertThat(engine.servingOrder().replacedBy()).isEqualTo(Map.of(0L, 7L, 8L, 9L, 7L, 10L));
+        }
+    }
+
+    @Test
+    void aReplacementThatWasNeverPublishedDoesNotBecomeAKeptGeneration() {
+        Path file = stage("1", Map.of("a", "loaded"));
+        try (Engine engine = open()) {
+            engine.preparePublish(replacement(7), List.of(file));
+            engine.publish(1, new Publish(8, LoadMode.MERGE, 8, "digest"), List.of());
+            engine.flush();
+        }
+        try (Engine engine = open()) {
+            assertThat(engine.generations()).containsExactly(new GenerationInfo(0, true, 0));
+        }
+    }
+
+    @Test
     void aRollbackToAGenerationThatIsNotKeptIsRefused() {
         try (Engine engine = open()) {
             assertThatThrownBy(() -> engine.preparePublish(rollback(8, 3), List.of()))

@@ -4,12 +4,15 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.Engine.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
@@ -32,13 +35,14 @@ record EngineState(
         long writes,
         NavigableMap<byte[], byte[]> rows,
         NavigableMap<Long, NavigableMap<byte[], byte[]>> kept,
+        ServingOrder order,
         CompactionMark compaction) {
     private static final String FILE = "state";
     private static final String TEMPORARY = "state.tmp";
     private static final int HEADER_BYTES = 8 * Long.BYTES;
 
     static EngineState empty() {
-        return new EngineState(0, 0, 0, 0, 0, newRows(), new TreeMap<>(), CompactionMark.NONE);
+        return new EngineState(0, 0, 0, 0, 0, newRows(), new TreeMap<>(), ServingOrder.EMPTY, CompactionMark.NONE);
     }
 
     /** Stands for a row that was removed where rows may come from behind later. */
@@ -76,7 +80,7 @@ record EngineState(
                 }
             }
         }
-        return new EngineState(decree, publishedLoadId, epoch, generation, writes, changed, kept, compaction);
+        return new EngineState(decree, publishedLoadId, epoch, generation, writes, changed, kept, order, compaction);
     }
 
     EngineState with(long newDecree, Collection<RowChange> changes) {
@@ -86,7 +90,8 @@ record EngineState(
     /** @param keepsTombstones whether a removal is remembered */
     EngineState with(long newDecree, Collection<RowChange> changes, boolean keepsTombstones) {
         if (changes.isEmpty()) {
-            return new EngineState(newDecree, publishedLoadId, epoch, generation, writes, rows, kept, compaction);
+            return new EngineState(
+                    newDecree, publishedLoadId, epoch, generation, writes, rows, kept, order, compaction);
         }
         NavigableMap<byte[], byte[]> changed = newRows();
         changed.putAll(rows);
@@ -99,43 +104,61 @@ record EngineState(
                 changed.put(change.key(), change.value());
             }
         }
-        return new EngineState(newDecree, publishedLoadId, epoch, generation, writes, changed, kept, compaction);
+        return new EngineState(newDecree, publishedLoadId, epoch, generation, writes, changed, kept, order, compaction);
     }
 
     EngineState published(long loadId, long newEpoch) {
-        return new EngineState(decree, loadId, Math.max(epoch, newEpoch), generation, writes, rows, kept, compaction);
+        return new EngineState(
+                decree, loadId, Math.max(epoch, newEpoch), generation, writes, rows, kept, order, compaction);
     }
 
     EngineState marked(long newDecree, long newEpoch) {
         return new EngineState(
-                newDecree, publishedLoadId, Math.max(epoch, newEpoch), generation, writes, rows, kept, compaction);
+                newDecree,
+                publishedLoadId,
+                Math.max(epoch, newEpoch),
+                generation,
+                writes,
+                rows,
+                kept,
+                order,
+                compaction);
     }
 
     EngineState compacted(CompactionMark mark) {
-        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, kept, mark);
+        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, kept, order, mark);
     }
 
     EngineState written(int count) {
         boolean counts = generation != 0 || !kept.isEmpty();
         return new EngineState(
-                decree, publishedLoadId, epoch, generation, counts ? writes + count : 0, rows, kept, compaction);
+                decree, publishedLoadId, epoch, generation, counts ? writes + count : 0, rows, kept, order, compaction);
     }
 
     /** Another generation is current, and this one kept. */
-    EngineState switchedTo(long id, NavigableMap<byte[], byte[]> newRows) {
+    EngineState switchedTo(Publish publish, long id, NavigableMap<byte[], byte[]> newRows) {
         if (id == generation) {
             return this;
         }
         var others = new TreeMap<>(kept);
         others.remove(id);
         others.put(generation, rows);
-        return new EngineState(decree, publishedLoadId, epoch, id, 0, newRows, others, compaction);
+        return new EngineState(
+                decree,
+                publishedLoadId,
+                epoch,
+                id,
+                0,
+                newRows,
+                others,
+                order.after(publish, kept.keySet(), generation, id),
+                compaction);
     }
 
     EngineState without(long id) {
         var others = new TreeMap<>(kept);
         others.remove(id);
-        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, others, compaction);
+        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, others, order, compaction);
     }
 
     /** What stands in the directory; empty if nothing does. */
@@ -161,18 +184,21 @@ record EngineState(
         CompactionMark compaction = new CompactionMark(bytes.getLong(), bytes.getLong());
         NavigableMap<Long, NavigableMap<byte[], byte[]>> kept = new TreeMap<>();
         NavigableMap<byte[], byte[]> rows = nextRows(bytes);
+        Map<Long, Long> replacedBy = new TreeMap<>();
         while (bytes.remaining() > Long.BYTES) {
             long id = bytes.getLong();
+            replacedBy.put(id, bytes.getLong());
             kept.put(id, nextRows(bytes));
         }
-        return new EngineState(decree, loadId, epoch, generation, writes, rows, kept, compaction);
+        ServingOrder order = new ServingOrder(replacedBy);
+        return new EngineState(decree, loadId, epoch, generation, writes, rows, kept, order, compaction);
     }
 
     /** Makes this what stands in the directory, and durable; at once or not at all. */
     void save(FileSystem files, Path directory) throws IOException {
         int size = HEADER_BYTES + size(rows);
         for (var other : kept.values()) {
-            size += Long.BYTES + size(other);
+            size += 2 * Long.BYTES + size(other);
         }
         byte[] content = new byte[size];
         ByteBuffer bytes = ByteBuffer.wrap(content)
@@ -184,7 +210,7 @@ record EngineState(
                 .putLong(compaction.trigger())
                 .putLong(compaction.finishedAtSeconds());
         put(bytes, rows);
-        kept.forEach((id, other) -> put(bytes.putLong(id), other));
+        kept.forEach((id, other) -> put(bytes.putLong(id).putLong(order.replacedBy(id)), other));
         bytes.putLong(crc(content)).flip();
         Path temporary = directory.resolve(TEMPORARY);
         files.delete(temporary);

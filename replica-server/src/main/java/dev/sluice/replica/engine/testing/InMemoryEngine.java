@@ -5,6 +5,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -154,8 +155,8 @@ final class InMemoryEngine implements Engine {
             }
             switch (publish.mode()) {
                 case MERGE, BEHIND -> ingest(publish, staged);
-                case REPLACE -> current = current.switchedTo(publish.loadId(), fill(publish, staged));
-                case ROLLBACK -> current = current.switchedTo(publish.rollbackTo(), kept(publish));
+                case REPLACE -> current = current.switchedTo(publish, publish.loadId(), fill(publish, staged));
+                case ROLLBACK -> current = current.switchedTo(publish, publish.rollbackTo(), kept(publish));
             }
             current = current.published(publish.loadId(), publish.epoch());
         }
@@ -180,6 +181,11 @@ final class InMemoryEngine implements Engine {
             infos.add(new GenerationInfo(id, isCurrent, isCurrent ? current.writes() : 0));
         }
         return infos;
+    }
+
+    @Override
+    public synchronized ServingOrder servingOrder() {
+        return current.order();
     }
 
     @Override
