@@ -1,0 +1,74 @@
+package dev.sluice.integration.model;
+
+import dev.sluice.wire.bulkload.LoadMode;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** What the manual says that an app holds. */
+final class AppModel {
+    /** @param deleted keys that a load of mode {@code behind} does not bring back */
+    private record Generation(Map<String, String> rows, Set<String> deleted) {
+        Generation(Map<String, String> rows) {
+            this(new TreeMap<>(rows), new HashSet<>());
+        }
+    }
+
+    private final int keptMax;
+    /** The current generation, followed by the kept ones, most recently served first. */
+    private final List<Generation> generations = new ArrayList<>();
+
+    /** A new app, or a restored one: an app checkpoint holds neither deleted keys nor kept generations. */
+    AppModel(int keptMax, Map<String, String> rows) {
+        this.keptMax = keptMax;
+        generations.add(new Generation(rows));
+    }
+
+    Map<String, String> rows() {
+        return new TreeMap<>(current().rows());
+    }
+
+    int keptCount() {
+        return generations.size() - 1;
+    }
+
+    void put(String key, String value) {
+        current().rows().put(key, value);
+    }
+
+    void delete(String key) {
+        current().rows().remove(key);
+        current().deleted().add(key);
+    }
+
+    void load(LoadMode mode, Map<String, String> loaded) {
+        switch (mode) {
+            case MERGE -> current().rows().putAll(loaded);
+            case BEHIND ->
+                loaded.forEach((key, value) -> {
+                    if (!current().deleted().contains(key)) {
+                        current().rows().putIfAbsent(key, value);
+                    }
+                });
+            case REPLACE -> {
+                generations.add(0, new Generation(loaded));
+                if (keptCount() > keptMax) {
+                    generations.remove(keptCount());
+                }
+            }
+            case ROLLBACK -> throw new IllegalArgumentException("a rollback loads no rows");
+        }
+    }
+
+    /** @param age 1 for the generation that was served before the current one */
+    void rollBack(int age) {
+        generations.add(0, generations.remove(age));
+    }
+
+    private Generation current() {
+        return generations.get(0);
+    }
+}

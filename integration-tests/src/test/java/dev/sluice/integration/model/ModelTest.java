@@ -1,0 +1,78 @@
+package dev.sluice.integration.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs seeded sequences against RocksDB, and compares all replicas with a plain map after each step. A batch of sequences runs
+ * concurrently on separate apps and shares one restart of the cluster, which each sequence meets at a step of its own.
+ */
+@Tag("long")
+final class ModelTest {
+    private static final Logger LOG = LoggerFactory.getLogger(ModelTest.class);
+    private static final int BATCH = 20;
+
+    private final List<String> failures = new ArrayList<>();
+
+    private interface Phase {
+        void run(Sequence sequence) throws Exception;
+    }
+
+    @Test
+    void everyReplicaMatchesTheModelAfterEachStep(@TempDir Path directory) throws Exception {
+        Long one = Long.getLong("sluice.seed");
+        long first = one == null ? Long.getLong("sluice.seeds.first", 0) : one;
+        long end = first + (one == null ? Integer.getInteger("sluice.seeds", BATCH) : 1);
+        ExecutorService threads = Executors.newFixedThreadPool(BATCH);
+        try (SequenceCluster cluster = new SequenceCluster(directory)) {
+            for (long from = first; from < end; from += BATCH) {
+                List<Sequence> batch = LongStream.range(from, Math.min(end, from + BATCH))
+                        .mapToObj(seed -> new Sequence(cluster, seed))
+                        .toList();
+                List<Sequence> passed = run(threads, batch, Sequence::runUntilRestart);
+                cluster.restart();
+                passed = run(threads, passed, Sequence::runAfterRestart);
+                LOG.info("{} of {} sequences from seed {} passed", passed.size(), batch.size(), from);
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+        assertThat(failures)
+                .withFailMessage(() -> String.join("\n\n", failures))
+                .isEmpty();
+    }
+
+    /** Returns the sequences that passed, and records the failures of the others. */
+    private List<Sequence> run(ExecutorService threads, List<Sequence> sequences, Phase phase)
+            throws InterruptedException {
+        List<Future<Sequence>> running = sequences.stream()
+                .map(sequence -> threads.submit(() -> {
+                    phase.run(sequence);
+                    return sequence;
+                }))
+                .toList();
+        List<Sequence> passed = new ArrayList<>();
+        for (int index = 0; index < running.size(); index++) {
+            try {
+                passed.add(running.get(index).get());
+            } catch (ExecutionException e) {
+                LOG.error("Failed with {}", sequences.get(index), e.getCause());
+                failures.add(sequences.get(index) + "\n" + e.getCause());
+            }
+        }
+        return passed;
+    }
+}

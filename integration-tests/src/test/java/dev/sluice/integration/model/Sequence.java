@@ -1,0 +1,272 @@
+package dev.sluice.integration.model;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.CheckpointSource;
+import dev.sluice.client.CheckpointStatus;
+import dev.sluice.client.CompactionOptions;
+import dev.sluice.client.LoadStatus;
+import dev.sluice.client.Row;
+import dev.sluice.client.ScanOptions;
+import dev.sluice.dist.demo.ReplicaDigests;
+import dev.sluice.integration.model.SequenceCluster.ShellResult;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
+
+/** The operations that one seed chooses, applied to an app and to its model. The seed alone decides the steps. */
+final class Sequence {
+    private static final int STEPS = 16;
+    private static final int PARTITIONS = 2;
+    private static final int KEYS = 60;
+
+    private final SequenceCluster cluster;
+    private final AdminClient admin;
+    private final long seed;
+    private final SplittableRandom random;
+    private final int keptMax;
+    private final boolean allowsBehind;
+    private final int restartAfter;
+    private final List<String> steps = new ArrayList<>();
+    private final List<Checkpoint> checkpoints = new ArrayList<>();
+    /** The ids of the model's generations, in the model's order. */
+    private final List<Long> generationIds = new ArrayList<>();
+
+    private AppModel model;
+    private String app;
+    private int appId;
+    private int stepsDone;
+    private long compactionTrigger;
+
+    private record Checkpoint(CheckpointSource source, Map<String, String> rows) {}
+
+    Sequence(SequenceCluster cluster, long seed) {
+        this.cluster = cluster;
+        this.seed = seed;
+        admin = cluster.admin();
+        random = new SplittableRandom(seed);
+        keptMax = random.nextInt(1, 3);
+        allowsBehind = random.nextBoolean();
+        restartAfter = random.nextInt(STEPS / 4, STEPS);
+        model = new AppModel(keptMax, Map.of());
+        app = "seed" + seed;
+    }
+
+    void runUntilRestart() throws Exception {
+        steps.add("create, keeping " + keptMax + " generations, behind allowed: " + allowsBehind);
+        Map<String, String> envs = Map.of(
+                "replica.bulk_load_generations_kept", Integer.toString(keptMax),
+                "rocksdb.allow_ingest_behind", Boolean.toString(allowsBehind));
+        appId = admin.createApp(app, PARTITIONS, SequenceCluster.SERVERS, envs, true);
+        verify();
+        runUntil(restartAfter);
+    }
+
+    void runAfterRestart() throws Exception {
+        steps.add("restart all servers");
+        verify();
+        runUntil(STEPS);
+        admin.dropApp(app, 1);
+    }
+
+    @Override
+    public String toString() {
+        return "-Dsluice.seed=" + seed + ", after these steps:\n  " + String.join("\n  ", steps);
+    }
+
+    private void runUntil(int count) throws Exception {
+        for (; stepsDone < count; stepsDone++) {
+            step();
+            verify();
+        }
+    }
+
+    private void step() throws Exception {
+        int choice = random.nextInt(100);
+        if (choice < 12) {
+            write();
+        } else if (choice < 32) {
+            load(LoadMode.REPLACE);
+        } else if (choice < 44) {
+            load(allowsBehind && random.nextInt(4) > 0 ? LoadMode.BEHIND : LoadMode.MERGE);
+        } else if (choice < 64) {
+            rollBack();
+        } else if (choice < 69) {
+            rollBackToNamedGeneration();
+        } else if (choice < 82 || (choice < 92 && checkpoints.isEmpty())) {
+            // An incremental checkpoint differs from its parent only if rows have changed.
+            checkpoint();
+            write();
+            checkpoint();
+        } else if (choice < 92) {
+            restore();
+        } else if (choice < 96) {
+            compact();
+        } else {
+            dropAndRecall();
+        }
+    }
+
+    private void write() {
+        Map<String, String> puts = randomRows(random.nextInt(1, 5));
+        Set<String> deletes = randomRows(random.nextInt(1, 5)).keySet();
+        steps.add("put " + puts.keySet() + ", delete " + deletes);
+        puts.forEach((key, value) -> {
+            cluster.table(app)
+                    .put(key.getBytes(UTF_8), SequenceCluster.SORT_KEY, value.getBytes(UTF_8))
+                    .join();
+            model.put(key, value);
+        });
+        for (String key : deletes) {
+            cluster.table(app)
+                    .remove(key.getBytes(UTF_8), SequenceCluster.SORT_KEY)
+                    .join();
+            model.delete(key);
+        }
+    }
+
+    /** Each value names its step, and is long enough for a few changes to make an incremental checkpoint worthwhile. */
+    private Map<String, String> randomRows(int count) {
+        Map<String, String> rows = new TreeMap<>();
+        while (rows.size() < count) {
+            rows.put("k" + random.nextInt(KEYS), "step" + steps.size() + "-" + Long.toHexString(random.nextLong()));
+        }
+        return rows;
+    }
+
+    private void load(LoadMode mode) throws Exception {
+        Map<String, String> rows = randomRows(random.nextInt(5) == 0 ? 1 : KEYS * 2 / 3);
+        steps.add("load " + rows.size() + " rows, mode " + mode);
+        admin.startBulkLoad(cluster.buildSet(app, PARTITIONS, mode, rows));
+        awaitLoad(BulkLoadStatus.BLS_SUCCEED);
+        model.load(mode, rows);
+    }
+
+    private void rollBack() {
+        steps.add("roll back");
+        ShellResult result = cluster.shell("rollback_bulk_load --hide-writes -a " + app);
+        if (model.keptCount() == 0) {
+            assertThat(result.code()).as(result.output()).isNotZero();
+            assertThat(result.output()).contains("there is nothing to roll back to");
+        } else {
+            assertThat(result.code()).as(result.output()).isZero();
+            awaitRollback(1);
+        }
+    }
+
+    /** Through the API, which does not ask the primaries first. */
+    private void rollBackToNamedGeneration() {
+        int age = random.nextInt(model.keptCount() + 1);
+        if (age > 0) {
+            steps.add("roll back to the generation that was served " + age + " before the current one");
+            admin.rollbackBulkLoad(app, generationIds.get(age));
+            awaitRollback(age);
+        } else {
+            steps.add("roll back to a generation that is not kept");
+            admin.rollbackBulkLoad(app, generationIds.contains(0L) ? 1 : 0);
+            awaitLoad(BulkLoadStatus.BLS_FAILED);
+        }
+    }
+
+    private void awaitRollback(int age) {
+        awaitLoad(BulkLoadStatus.BLS_SUCCEED);
+        model.rollBack(age);
+        generationIds.add(0, generationIds.remove(age));
+    }
+
+    private void checkpoint() {
+        boolean isFull = random.nextInt(4) == 0;
+        steps.add("checkpoint " + checkpoints.size() + (isFull ? ", full" : ", incremental"));
+        String directory = cluster.checkpointDirectory(app);
+        long epoch = isFull
+                ? admin.checkpoints().startFull(app, directory)
+                : admin.checkpoints().start(app, directory);
+        CheckpointStatus end =
+                eventually().until(() -> admin.checkpoints().query(app).orElseThrow(), CheckpointStatus::isEnded);
+        assertThat(end.failure()).isEmpty();
+        checkpoints.add(new Checkpoint(CheckpointSource.newest(directory).at(epoch), model.rows()));
+    }
+
+    /** The sequence continues with the restored app. */
+    private void restore() {
+        int index = random.nextBoolean() ? checkpoints.size() - 1 : random.nextInt(checkpoints.size());
+        steps.add("drop, and restore checkpoint " + index);
+        admin.dropApp(app, 1);
+        app = "seed" + seed + "step" + steps.size();
+        appId = admin.checkpoints().restore(app, checkpoints.get(index).source());
+        awaitLoad(BulkLoadStatus.BLS_SUCCEED);
+        eventually().until(() -> !admin.app(app).getEnvs().containsKey("replica.deny_client_request"));
+        model = new AppModel(keptMax, checkpoints.get(index).rows());
+        generationIds.clear();
+    }
+
+    private void compact() {
+        steps.add("compact");
+        compactionTrigger = Math.max(compactionTrigger + 1, System.currentTimeMillis() / 1000);
+        eventually().until(() -> System.currentTimeMillis() / 1000 >= compactionTrigger);
+        admin.startManualCompaction(
+                app, CompactionOptions.DEFAULTS.withBottommost().withTriggerTimeSeconds(compactionTrigger));
+        eventually().until(() -> admin.queryManualCompaction(app).orElse(0) == 100);
+    }
+
+    private void dropAndRecall() {
+        steps.add("drop and recall");
+        admin.dropApp(app, 3_600);
+        eventually().ignoreExceptions().until(() -> admin.recallApp(appId, app).getAppId() == appId);
+    }
+
+    private void awaitLoad(BulkLoadStatus expected) {
+        LoadStatus end = eventually().until(() -> admin.queryBulkLoad(app), LoadStatus::isEnded);
+        assertThat(end.status()).as("%s", end).isEqualTo(expected);
+    }
+
+    private void verify() throws IOException {
+        admin.awaitHealthy(app, 60_000);
+        Map<String, String> found = new TreeMap<>();
+        try (Stream<Row> scan = cluster.table(app).scan(ScanOptions.all()).stream()) {
+            scan.forEach(row -> found.put(new String(row.hashKey(), UTF_8), new String(row.value(), UTF_8)));
+        }
+        assertThat(found).as("rows").isEqualTo(model.rows());
+        // Secondaries apply the last write a moment after their primary.
+        eventually().ignoreExceptions().untilAsserted(() -> {
+            ReplicaDigests digests = ReplicaDigests.of(admin, cluster.servers(), appId, PARTITIONS);
+            assertThat(digests.faults(SequenceCluster.SERVERS)).isEmpty();
+            assertThat(digests.rows()).isEqualTo(found.size());
+        });
+        verifyGenerations();
+    }
+
+    /** Waits for retention, so that the next step does not depend on timing. */
+    private void verifyGenerations() throws IOException {
+        Set<Long> added = new TreeSet<>(cluster.generations(appId).get(0));
+        generationIds.forEach(added::remove);
+        assertThat(added).as("new generations").hasSizeLessThan(2);
+        generationIds.addAll(0, added);
+        generationIds.subList(model.keptCount() + 1, generationIds.size()).clear();
+        eventually()
+                .untilAsserted(() -> assertThat(cluster.generations(appId))
+                        .as("generations of all replicas")
+                        .containsOnly(new TreeSet<>(generationIds)));
+    }
+
+    private static ConditionFactory eventually() {
+        return await().pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(100))
+                .atMost(Duration.ofSeconds(30));
+    }
+}

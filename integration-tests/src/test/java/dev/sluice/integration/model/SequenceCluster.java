@@ -1,0 +1,148 @@
+package dev.sluice.integration.model;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.build.FileSetBuilder;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.store.LocalBlockStore;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.LoadSource;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
+import dev.sluice.common.HostPort;
+import dev.sluice.dist.onebox.Onebox;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.integration.SharedCluster;
+import dev.sluice.shell.ShellCommand;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/** One meta server and three replica servers in this process, shared by all sequences. */
+final class SequenceCluster implements AutoCloseable {
+    static final int SERVERS = 3;
+    static final byte[] SORT_KEY = new byte[0];
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Path directory;
+    private final Onebox onebox;
+    private final SluiceClient client;
+
+    record ShellResult(int code, String output) {}
+
+    SequenceCluster(Path directory) throws IOException {
+        this.directory = directory;
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, SERVERS);
+        onebox = Onebox.start(layout);
+        client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS);
+        // Also waits for the newest format, which checkpoints need.
+        SharedCluster.makeHealthy(onebox, client);
+    }
+
+    AdminClient admin() {
+        return client.admin();
+    }
+
+    Table table(String app) {
+        return client.table(app);
+    }
+
+    List<HostPort> servers() {
+        return onebox.layout().replicaServers();
+    }
+
+    String checkpointDirectory(String app) {
+        return directory.resolve("checkpoints").resolve(app).toString();
+    }
+
+    /** Restarts every server. */
+    void restart() throws IOException {
+        for (int index = 0; index < SERVERS; index++) {
+            onebox.stopReplicaServer(index);
+        }
+        onebox.stopMetaServer(0);
+        onebox.startMetaServer(0);
+        for (int index = 0; index < SERVERS; index++) {
+            onebox.startReplicaServer(index);
+        }
+        Readiness.await(client, SERVERS, 60_000);
+    }
+
+    ShellResult shell(String command) {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output, true);
+        int code = new CommandLine(new ShellCommand())
+                .setOut(writer)
+                .setErr(writer)
+                .execute("-m", onebox.layout().metaServers().get(0).toString(), "-t", "20000", "-c", command);
+        return new ShellResult(code, output.toString());
+    }
+
+    /** For each replica of the app, the ids of its generations. */
+    List<Set<Long>> generations(int appId) throws IOException {
+        List<Set<Long>> all = new ArrayList<>();
+        for (HostPort server : servers()) {
+            String answer = admin().remoteCommand(server, "replica.generations", List.of(Integer.toString(appId)));
+            for (JsonNode replica : JSON.readTree(answer)) {
+                Set<Long> ids = new TreeSet<>();
+                replica.path("generations")
+                        .forEach(each -> ids.add(each.path("id").asLong()));
+                all.add(ids);
+            }
+        }
+        return all;
+    }
+
+    LoadSource buildSet(String app, int partitions, LoadMode mode, Map<String, String> rows) throws Exception {
+        Path root = Files.createTempDirectory(directory, "set");
+        BuildOptions options =
+                BuildOptions.of(new BulkLoadInfo(0, app, partitions), root.resolve("build"), 1_700_000_000_000L);
+        Iterator<Map.Entry<String, String>> entries = rows.entrySet().iterator();
+        RowSource source = new RowSource() {
+            @Override
+            public @Nullable Row next() {
+                if (!entries.hasNext()) {
+                    return null;
+                }
+                Map.Entry<String, String> row = entries.next();
+                return new Row(
+                        row.getKey().getBytes(UTF_8), SORT_KEY, row.getValue().getBytes(UTF_8), 0);
+            }
+
+            @Override
+            public long line() {
+                return 0;
+            }
+        };
+        new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), new FileSetLocation(root.toString(), "c", app), options)
+                .build(source, new StopSignal(), progress -> {});
+        return new LoadSource(app, "c", OneboxLayout.PROVIDER, root.toString(), mode);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        onebox.close();
+    }
+}
