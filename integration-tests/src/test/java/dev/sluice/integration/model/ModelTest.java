@@ -43,7 +43,7 @@ final class ModelTest {
                         .mapToObj(seed -> new Sequence(cluster, seed))
                         .toList();
                 List<Sequence> passed = run(threads, batch, Sequence::runUntilRestart);
-                cluster.restart();
+                cluster.restart(Math.floorMod(from, SequenceCluster.SERVERS));
                 passed = run(threads, passed, Sequence::runAfterRestart);
                 LOG.info("{} of {} sequences from seed {} passed", passed.size(), batch.size(), from);
             }

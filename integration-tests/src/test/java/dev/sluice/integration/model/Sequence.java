@@ -76,7 +76,7 @@ final class Sequence {
     }
 
     void runAfterRestart() throws Exception {
-        steps.add("restart all servers");
+        steps.add("restart all servers, one with an empty disk");
         verify();
         runUntil(STEPS);
         admin.dropApp(app, 1);

@@ -18,6 +18,7 @@ import dev.sluice.client.LoadSource;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
@@ -76,11 +77,12 @@ final class SequenceCluster implements AutoCloseable {
         return directory.resolve("checkpoints").resolve(app).toString();
     }
 
-    /** Restarts every server. */
-    void restart() throws IOException {
+    /** Restarts every server. One replica server comes back with an empty disk, and learns its replicas from the others. */
+    void restart(int wipedServer) throws IOException {
         for (int index = 0; index < SERVERS; index++) {
             onebox.stopReplicaServer(index);
         }
+        new LocalFileSystem().deleteTree(onebox.layout().directory().resolve("replica-" + (wipedServer + 1)));
         onebox.stopMetaServer(0);
         onebox.startMetaServer(0);
         for (int index = 0; index < SERVERS; index++) {
