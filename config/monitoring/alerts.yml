@@ -95,6 +95,29 @@ groups:
           summary: "The newest checkpoint of {{ $labels.app_name }} is {{ $value | humanizeDuration }} old"
           description: "'query_checkpoint {{ $labels.app_name }}' and 'query_checkpoint_schedule' say why. With one every hour alert from 2 hours on."
 
+      - alert: SluiceCorruptionFound
+        expr: time() - replica_corruption_last_timestamp_seconds < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found a corrupt replica"
+          description: "The replica is repaired from an intact member. The server's log names the file. Check the disk, and replace it if this recurs."
+
+      - alert: SluiceCorruptionNotRepaired
+        expr: corrupt_replicas > 0
+        for: 1h
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} corrupt replicas on {{ $labels.instance }} are not repaired"
+          description: "'ls -d' shows the partitions. Start the servers of their other replicas, or restore the app from a checkpoint."
+
+      - alert: SluiceScrubOverdue
+        expr: scrub_age_seconds > 2 * scrub_interval_seconds and scrub_interval_seconds > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica on {{ $labels.instance }} has not been scrubbed for {{ $value | humanizeDuration }}"
+          description: "Raise scrub_bytes_per_second_max or scrub_interval_seconds, and look for 'the scrub failed' in the server's log."
+
       - alert: SluiceMetaImagesFail
         expr: meta_checkpoint_failed_members > 0 and meta_is_leader == 1
         for: 10m

@@ -41,6 +41,7 @@ final class Shell {
         all.addAll(AppSettingCommands.all(session));
         all.addAll(EnvCommands.all(session));
         all.addAll(CompactionCommands.all(session));
+        all.add(new ScrubCommand(session));
         all.addAll(DataCommands.all(session));
         all.addAll(ScanCommands.all(session));
         all.addAll(LoadCommands.all(session));

@@ -4,12 +4,16 @@ import dev.sluice.common.metrics.Metrics;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.driver.Corruptions;
+import dev.sluice.replica.driver.NodeScrubs;
+import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.Replicas;
 import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** What a replica server measures of its replicas, loads and transfers. */
 final class ReplicaMeters {
@@ -71,7 +75,44 @@ final class ReplicaMeters {
                     "directory",
                     directory.tag());
         }
+        registerScrubs(metrics, replicas);
         loads.registerMeters(metrics);
         throttle.registerMeters(metrics);
+    }
+
+    private static void registerScrubs(Metrics metrics, Replicas replicas) {
+        NodeScrubs scrubs = replicas.scrubs();
+        Corruptions corruptions = replicas.corruptions();
+        metrics.gauge(
+                "scrub_interval_seconds",
+                "Configured time between two scrubs of a replica; 0 if scrubs run only on request.",
+                () -> scrubs.intervalMs() / 1000.0);
+        metrics.gauge(
+                "scrub_age_seconds",
+                "Longest time that a member on this server has gone without a completed scrub.",
+                () -> members(replicas).mapToLong(Replica::scrubAgeMs).max().orElse(0) / 1000.0);
+        metrics.gauge(
+                "scrub_last_completed_timestamp_seconds",
+                "When the latest scrub of a member on this server completed, in seconds since 1970; 0 if none has.",
+                () -> members(replicas)
+                                .mapToLong(Replica::scrubCompletedMs)
+                                .max()
+                                .orElse(0)
+                        / 1000.0);
+        metrics.counter("scrubs_completed", "Scrubs of replicas that found no corruption.", scrubs::completed);
+        metrics.counter("scrub_bytes", "Bytes that scrubs have read, approximately.", scrubs::bytesRead);
+        metrics.counter("replica_corruptions", "Replicas that were found corrupt.", corruptions::found);
+        metrics.counter(
+                "replica_repairs", "Corrupt replicas that were repaired on this server.", corruptions::repaired);
+        metrics.gauge(
+                "replica_corruption_last_timestamp_seconds",
+                "When this process last found a replica corrupt, in seconds since 1970; 0 if it has not.",
+                () -> corruptions.lastFoundMs() / 1000.0);
+        metrics.gauge("corrupt_replicas", "Corrupt replicas that are not repaired yet.", corruptions::unrepaired);
+    }
+
+    private static Stream<Replica> members(Replicas replicas) {
+        return replicas.all().stream()
+                .filter(replica -> replica.view().isPrimary() || replica.view().role() == RoleName.SECONDARY);
     }
 }

@@ -102,6 +102,17 @@ public final class ReplicaOptions {
             .range(0, 31_536_000)
             .doc("How long an expired row stays on the disk; more than the clocks of servers differ.");
 
+    public static final Option<Integer> SCRUB_INTERVAL_SECONDS = Options.integer(
+                    "replication", "scrub_interval_seconds")
+            .defaultValue(604_800)
+            .range(0, 31_536_000)
+            .doc(
+                    "Time from the end of a replica's scrub, which verifies all its stored data, to its next; 0: only on request.");
+    public static final Option<Long> SCRUB_BYTES_PER_SECOND_MAX = Options.bytes(
+                    "replication", "scrub_bytes_per_second_max")
+            .defaultValue(32L << 20)
+            .range(64L << 10, 1L << 40)
+            .doc("Maximum rate at which this server reads for scrubs. The transfer throttle applies as well.");
     public static final Option<Boolean> DENY_CLIENTS = Options.bool("replication", "deny_client_on_start")
             .defaultValue(false)
             .doc("Clients get no answer from this server. The command replica.deny-client switches it.")

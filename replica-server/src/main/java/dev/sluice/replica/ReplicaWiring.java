@@ -15,7 +15,9 @@ import dev.sluice.replica.compaction.CompactionTurns;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.driver.Corruptions;
 import dev.sluice.replica.driver.GroupHandlers;
+import dev.sluice.replica.driver.NodeScrubs;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.driver.ReplicaSettings;
@@ -123,6 +125,12 @@ public record ReplicaWiring(
                 world.maintenance(),
                 new CompactionTurns(world.compacting(), config.get(ReplicaOptions.COMPACTIONS_MAX)),
                 world.saves(),
+                new NodeScrubs(
+                        world.clock(),
+                        config.get(ReplicaOptions.SCRUB_INTERVAL_SECONDS) * 1000L,
+                        config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
+                        world.throttle().budget()::tryAcquire),
+                new Corruptions(world.clock()),
                 shelf,
                 new CheckpointFetch(
                         world.rpc(),
@@ -185,6 +193,7 @@ public record ReplicaWiring(
                 .register(DigestCommand.NAME, DigestCommand.HELP, new DigestCommand(replicas, world.clock())::answer);
         world.commands()
                 .register(GenerationsCommand.NAME, GenerationsCommand.HELP, new GenerationsCommand(replicas)::answer);
+        world.commands().register(ScrubCommand.NAME, ScrubCommand.HELP, new ScrubCommand(replicas)::answer);
         ReplicaCommands.register(world.commands(), replicas, world.self());
         world.commands().registerBoolean("replica.deny-client", config, ReplicaOptions.DENY_CLIENTS);
         world.throttle().start(world.control());

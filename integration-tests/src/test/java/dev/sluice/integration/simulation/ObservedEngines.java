@@ -3,9 +3,11 @@ package dev.sluice.integration.simulation;
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
@@ -62,6 +64,21 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
                 observer.onMarked(gpid, publish.epoch(), decree);
             }
             observer.onApplied(engine, gpid, decree, List.of(), publish);
+        }
+
+        @Override
+        public List<StoredFile> storedFiles() {
+            return engine.storedFiles();
+        }
+
+        @Override
+        public void verify(Path file) {
+            engine.verify(file);
+        }
+
+        @Override
+        public Optional<EngineException> findBackgroundDamage() {
+            return engine.findBackgroundDamage();
         }
 
         @Override

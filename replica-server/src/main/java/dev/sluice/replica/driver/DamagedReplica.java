@@ -1,6 +1,7 @@
 package dev.sluice.replica.driver;
 
 import dev.sluice.common.file.NewerFormatException;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.wire.internal.PartitionDirective;
 import java.nio.file.Path;
@@ -47,6 +48,11 @@ final class DamagedReplica {
         String message = String.valueOf(failure.getMessage());
         return new DamagedReplica(
                 directory, identity, message, isNewer, !isNewer && disks.isFull(directory.path(), message));
+    }
+
+    /** A replica whose {@code replica.json} is corrupt or missing. */
+    static DamagedReplica unidentified(ReplicaDirectory directory, CorruptFileException cause) {
+        return new DamagedReplica(directory, null, String.valueOf(cause.getMessage()), false, false);
     }
 
     /** One that was open, and is to learn anew. */

@@ -3,12 +3,14 @@ package dev.sluice.replica.driver;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +24,7 @@ final class DamagedReplicas {
     private final ReplicaTable table;
     private final ReplicaOpener opener;
     private final ReplicaCloser closer;
+    private final Supplier<String> clusterId;
     private final Consumer<ReplicaReport> onReport;
 
     DamagedReplicas(
@@ -30,12 +33,14 @@ final class DamagedReplicas {
             ReplicaTable table,
             ReplicaOpener opener,
             ReplicaCloser closer,
+            Supplier<String> clusterId,
             Consumer<ReplicaReport> onReport) {
         this.services = services;
         this.control = control;
         this.table = table;
         this.opener = opener;
         this.closer = closer;
+        this.clusterId = clusterId;
         this.onReport = onReport;
     }
 
@@ -58,13 +63,15 @@ final class DamagedReplicas {
         for (Replica replica : table.open()) {
             if (replica.waitsForItsNode() && mayReopen(replica.gpid(), replica.path())) {
                 LOG.info("{}: nobody else has its data, and its disk is in order: it is opened anew", replica.gpid());
-                release(replica, replica.told(), true, () -> reopen(replica.gpid(), replica.path()));
+                PartitionDirective told = replica.told();
+                release(replica, told, true, () -> reopen(replica.gpid(), replica.path(), told));
             }
         }
         table.damaged().forEach((gpid, damage) -> {
             if (damage.mayOpenAgain(this::isAlone) && mayReopen(gpid, damage.path())) {
-                table.begin(gpid, null, damage.newest());
-                services.maintenance(damage.path()).execute(() -> reopen(gpid, damage.path()));
+                PartitionDirective newest = damage.newest();
+                table.begin(gpid, null, newest);
+                services.maintenance(damage.path()).execute(() -> reopen(gpid, damage.path(), newest));
             }
         });
     }
@@ -94,12 +101,13 @@ final class DamagedReplicas {
     }
 
     /** Blocks. */
-    private void reopen(Gpid gpid, Path path) {
+    private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective told) {
         ReplicaDirectory directory = new ReplicaDirectory(services.files(), path);
         ReplicaDirectory.Identity identity = null;
         try {
-            identity = directory.read();
+            identity = readOrRebuild(gpid, directory, told);
             opener.open(gpid, directory, identity, opened -> {
+                services.corruptions().onIntact(gpid);
                 table.putOpen(gpid, opened);
                 table.settle(gpid);
             });
@@ -114,6 +122,26 @@ final class DamagedReplicas {
                     onReport.accept(Reports.damaged(gpid, newest.getBallot(), still.message()));
                 }
             });
+        }
+    }
+
+    /** The meta leader knows all that {@code replica.json} holds, so the last copy of a partition is not lost with that file. */
+    private ReplicaDirectory.Identity readOrRebuild(
+            Gpid gpid, ReplicaDirectory directory, @Nullable PartitionDirective told) throws IOException {
+        try {
+            return directory.read();
+        } catch (CorruptFileException e) {
+            if (told == null || !isAlone(told)) {
+                throw e;
+            }
+            LOG.warn("{}: {}; it is rebuilt from the meta leader's configuration", gpid, e.getMessage());
+            ReplicaDirectory.Identity rebuilt = new ReplicaDirectory.Identity(
+                    clusterId.get(),
+                    gpid,
+                    told.getApp(),
+                    Messages.configuration(told).ballot());
+            directory.write(rebuilt);
+            return rebuilt;
         }
     }
 }

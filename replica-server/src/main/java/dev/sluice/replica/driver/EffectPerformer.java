@@ -112,7 +112,7 @@ final class EffectPerformer implements Effect.Handler {
             if (slot.isVacant()) {
                 evaluate(asker, round);
             } else {
-                writes.evaluate(asker, round, slot.engine());
+                writes.evaluate(asker, round, slot.watched());
             }
         }));
     }

@@ -109,7 +109,7 @@ final class ExpiredRows {
             return;
         }
         working = true;
-        Engine engine = slot.engine();
+        Engine engine = slot.watched();
         byte @Nullable [] from = position;
         long startedAtMs = loop.nowMs();
         maintenance.execute(() -> {
@@ -182,7 +182,7 @@ final class ExpiredRows {
     /** False if the rows cannot be removed now, so that the step must be repeated. */
     private boolean remove(Engine engine, List<byte[]> keys) {
         OptionalInt expiryNow = expiryNow();
-        if (!mayWork() || slot.engine() != engine || expiryNow.isEmpty()) {
+        if (!mayWork() || slot.watched() != engine || expiryNow.isEmpty()) {
             return false;
         }
         try {

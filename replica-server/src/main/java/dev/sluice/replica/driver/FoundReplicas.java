@@ -2,6 +2,7 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -23,6 +24,7 @@ final class FoundReplicas {
     /** By path, why. */
     private final Map<Path, String> leftAlone = new HashMap<>();
 
+    private final Map<Gpid, DamagedReplica> unidentified = new TreeMap<>();
     private boolean anyUnreadable;
 
     /** A replica's directory, and what it says of itself. */
@@ -46,10 +48,22 @@ final class FoundReplicas {
                 LOG.error("{} cannot be read; replicas in it are missing here", data, e);
             }
         }
+        for (Gpid gpid : found.keySet()) {
+            DamagedReplica duplicate = unidentified.remove(gpid);
+            if (duplicate != null) {
+                LOG.error("{} is there twice, and {} is left alone: {}", gpid, duplicate.path(), duplicate.message());
+                leftAlone.put(duplicate.path(), duplicate.message());
+            }
+        }
     }
 
     Collection<Found> all() {
         return found.values();
+    }
+
+    /** Replicas whose {@code replica.json} is corrupt or missing, known by the names of their directories. */
+    Map<Gpid, DamagedReplica> unidentified() {
+        return unidentified;
     }
 
     /** Directories of replicas into which nothing is to be written, and why. */
@@ -72,13 +86,18 @@ final class FoundReplicas {
             files.deleteTree(path);
             return;
         }
-        if (!directory.isReplica()) {
+        Gpid named = directory.gpidByName();
+        if (!directory.isReplica() && (named == null || !directory.holdsData())) {
             return;
         }
         ReplicaDirectory.Identity identity;
         try {
             identity = directory.read();
         } catch (IOException | RuntimeException e) {
+            if (e instanceof CorruptFileException corrupt && named != null && !unidentified.containsKey(named)) {
+                unidentified.put(named, DamagedReplica.unidentified(directory, corrupt));
+                return;
+            }
             anyUnreadable = true;
             leftAlone.put(path, String.valueOf(e.getMessage()));
             LOG.error("{} does not say what it is, and is left alone", path, e);

@@ -42,7 +42,7 @@ record OpenedReplica(Engine engine, MutationLog log, List<Mutation> uncommitted,
         }
         try {
             long found = engine.appliedDecree();
-            if (log.lastDecree() < found || log.firstDecree() > found + 1) {
+            if (log.lastDecree() < found) {
                 LOG.info(
                         "{}: the log ({} to {}) does not reach the engine at {}: it starts anew there",
                         gpid,
@@ -91,6 +91,15 @@ record OpenedReplica(Engine engine, MutationLog log, List<Mutation> uncommitted,
     static List<Mutation> replay(Engine engine, MutationLog log, long committed, Consumer<Mutation> onReplayed) {
         List<Mutation> behind = new ArrayList<>();
         long next = engine.appliedDecree() + 1;
+        if (next < log.firstDecree()) {
+            // The log is trimmed only behind a flush. A MANIFEST that is cut at a record boundary opens without an
+            // error.
+            throw new EngineException(
+                    EngineException.Kind.DAMAGE,
+                    "the engine has lost flushed data: it is at decree " + (next - 1) + ", and the log starts at "
+                            + log.firstDecree(),
+                    null);
+        }
         boolean applying = true;
         while (next <= log.lastDecree()) {
             for (Mutation mutation : log.read(next, READ_BYTES)) {

@@ -138,6 +138,7 @@ public final class Replica implements Applier.Listener {
                 maintenance,
                 directory,
                 slot,
+                log,
                 applier,
                 history,
                 troubles,
@@ -211,6 +212,22 @@ public final class Replica implements Applier.Listener {
     /** How far it is with compactions that were asked for; any thread. */
     public CompactionView compaction() {
         return upkeep.compaction().view();
+    }
+
+    /** Verifies all its stored data now; any thread. The result goes to {@link NodeScrubs#results}. */
+    public void requestScrub() {
+        services.scrubs().setResult(gpid, NodeScrubs.State.RUNNING, "");
+        loop.execute(upkeep.scrub()::request);
+    }
+
+    /** Wall-clock time at which its last scrub completed, 0 if none has; any thread. */
+    public long scrubCompletedMs() {
+        return upkeep.scrub().completedMs();
+    }
+
+    /** How long it has gone without a completed scrub; any thread. */
+    public long scrubAgeMs() {
+        return upkeep.scrub().ageMs();
     }
 
     public boolean isClosed() {
@@ -458,6 +475,9 @@ public final class Replica implements Applier.Listener {
 
     private void onMember() {
         pupil.onMember();
+        if (keeper.role().name() == RoleName.SECONDARY && !isDamaged()) {
+            services.corruptions().onIntact(gpid);
+        }
     }
 
     private void onInstalled(Engine installed) {

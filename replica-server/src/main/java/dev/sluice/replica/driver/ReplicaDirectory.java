@@ -7,6 +7,8 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
+import dev.sluice.replica.disk.ChecksummedJson;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.wire.internal.AppDescription;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -89,6 +91,11 @@ final class ReplicaDirectory {
         return path.resolve("upkeep.json");
     }
 
+    /** See {@link ScrubProgress}. */
+    Path scrub() {
+        return path.resolve("scrub.json");
+    }
+
     void create(Identity identity) throws IOException {
         files.createDirectories(path);
         write(identity);
@@ -134,20 +141,21 @@ final class ReplicaDirectory {
                 .put("ballot", identity.ballot().number());
         ObjectNode envs = json.putObject("envs");
         new TreeMap<>(app.getEnvs()).forEach(envs::put);
-        writeAtomically(
-                files,
-                path.resolve("replica.json"),
-                JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(json));
+        writeAtomically(files, path.resolve("replica.json"), ChecksummedJson.encode(json));
     }
 
     Identity read() throws IOException {
-        JsonNode json = JSON.readTree(readAll(files, path.resolve("replica.json")));
+        Path file = path.resolve("replica.json");
+        if (!files.exists(file) && !files.list(path).contains("replica.json") && holdsData()) {
+            throw new CorruptFileException(file, "it is missing");
+        }
+        JsonNode json = ChecksummedJson.read(files, file, FORMAT_VERSION);
         int version = json.path("format_version").asInt();
         if (version > FORMAT_VERSION) {
             throw new NewerFormatException(path + ": replica format", version, FORMAT_VERSION);
         }
         if (version != FORMAT_VERSION) {
-            throw new IOException(path + ": format version " + version + ", this server reads " + FORMAT_VERSION);
+            throw new CorruptFileException(file, "format version " + version + ", this server reads " + FORMAT_VERSION);
         }
         Map<String, String> envs = new TreeMap<>();
         json.path("envs")
@@ -175,6 +183,18 @@ final class ReplicaDirectory {
 
     static boolean allowsBehind(AppDescription app) {
         return "true".equalsIgnoreCase(app.getEnvs().get(ALLOW_BEHIND_ENV));
+    }
+
+    /** True if it has an engine or a log. */
+    boolean holdsData() {
+        return files.exists(engine()) || files.exists(log());
+    }
+
+    /** The partition that the name of the directory stands for; null for any other name. */
+    @Nullable
+    Gpid gpidByName() {
+        String name = String.valueOf(path.getFileName());
+        return name.matches("[1-9]\\d{0,8}\\.(0|[1-9]\\d{0,8})") ? Gpid.parse(name) : null;
     }
 
     boolean isReplica() {

@@ -8,6 +8,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.GroupLoadReply;
@@ -104,6 +105,10 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
                 failure = null;
             } catch (RuntimeException e) {
                 failure = e;
+                if (e instanceof EngineException broken && broken.kind() == EngineException.Kind.DAMAGE) {
+                    // Either the engine or a staged file is corrupt. The scrub tells which.
+                    replica.requestScrub();
+                }
             } finally {
                 RuntimeException result = failure;
                 loop().execute(() -> done.accept(result));

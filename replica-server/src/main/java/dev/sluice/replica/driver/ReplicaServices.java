@@ -46,6 +46,8 @@ public record ReplicaServices(
         Function<Path, Executor> maintenance,
         CompactionTurns compactions,
         NodeSaves saves,
+        NodeScrubs scrubs,
+        Corruptions corruptions,
         CheckpointShelf shelf,
         CheckpointFetch fetch,
         LoadHooksFactory loads,

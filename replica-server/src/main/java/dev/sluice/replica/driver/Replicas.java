@@ -87,12 +87,21 @@ public final class Replicas {
         ReplicaCloser closer = new ReplicaCloser(services, control);
         this.newReplicas = new NewReplicas(
                 services, control, table, opener, garbage, clusterId, listener::onReport, mayLackReplicas);
-        this.damagedReplicas = new DamagedReplicas(services, control, table, opener, closer, listener::onReport);
+        this.damagedReplicas =
+                new DamagedReplicas(services, control, table, opener, closer, clusterId, listener::onReport);
         this.givenUpReplicas = new GivenUpReplicas(services, control, table, closer, garbage, listener::onRemoved);
     }
 
     HostPort self() {
         return services.self();
+    }
+
+    public NodeScrubs scrubs() {
+        return services.scrubs();
+    }
+
+    public Corruptions corruptions() {
+        return services.corruptions();
     }
 
     /** The replica of that partition, null if this node has none. */
@@ -132,6 +141,11 @@ public final class Replicas {
             opened.add(noted);
             control.execute(() -> {
                 newReplicas.onFound(found);
+                found.unidentified().forEach((gpid, damage) -> {
+                    LOG.error("{}: {} is {}: {}", gpid, damage.path(), damage.describe(), damage.message());
+                    services.corruptions().onFound(gpid);
+                    table.putDamaged(gpid, damage);
+                });
                 noted.complete(null);
             });
             return CompletableFuture.allOf(opened.toArray(new CompletableFuture<?>[0]));
@@ -150,6 +164,9 @@ public final class Replicas {
         } catch (IOException | RuntimeException e) {
             DamagedReplica damage = DamagedReplica.by(e, found.directory(), found.identity(), services.disks());
             LOG.error("{}: {} is {}", gpid, damage.path(), damage.describe(), e);
+            if (damage.mayBeReplaced()) {
+                services.corruptions().onFound(gpid);
+            }
             control.execute(() -> {
                 table.putDamaged(gpid, damage);
                 done.complete(null);
@@ -203,6 +220,7 @@ public final class Replicas {
         }
         if (directive.isGiveUp()) {
             newReplicas.onGivenUp(gpid, directive.getBallot());
+            services.corruptions().onGivenUp(gpid);
             if (replica == null) {
                 givenUpReplicas.giveUpClosed(gpid, directive);
             } else {

@@ -178,6 +178,7 @@ final class Teacher {
         } catch (LogException e) {
             LOG.error("{}: the log cannot be read from {} on", gpid, fromDecree, e);
             if (!replica.isClosed()) {
+                services.corruptions().onFound(gpid);
                 loop.execute(() -> replica.damaged(String.valueOf(e.getMessage())));
             }
             return List.of();

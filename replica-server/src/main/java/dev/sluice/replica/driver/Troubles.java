@@ -126,11 +126,20 @@ final class Troubles {
         }
     }
 
-    /** A read or a flush found damage in the engine that is in the slot. */
+    /** Handles all damage that is found in the engine in the slot: by reads, background work, scrubs or learning. */
     void onDamage(EngineSlot slot, Engine engine, EngineException damage) {
         if (!slot.isVacant() && slot.engine() == engine && engineDamage.isEmpty()) {
             engineDamage = String.valueOf(damage.getMessage());
+            services.corruptions().onFound(gpid);
             replica.damaged(engineDamage);
+        }
+    }
+
+    /** The log cannot be read. The engine may be intact, so a primary without another member can still teach from it. */
+    void onLogDamage(String message) {
+        if (!replica.isClosed()) {
+            services.corruptions().onFound(gpid);
+            replica.damaged(message);
         }
     }
 

@@ -5,6 +5,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.compaction.AutomaticCompaction;
 import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
+import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.RoleName;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * compactions, the leader for checkpoints of the app. Belongs to the replica's loop.
  */
 final class Upkeep {
+    private static final long DAMAGE_CHECK_MS = 1_000;
+
+    private final EventLoop loop;
     private final EngineSlot slot;
     private final Applier applier;
     private final History history;
@@ -29,6 +33,8 @@ final class Upkeep {
     private final ManualCompaction compaction;
     private final AutomaticCompaction automaticCompaction;
     private final PartitionSave save;
+    private final Scrub scrub;
+    private long damageCheckAtMs;
 
     /** @param onNews hears that there is something new to report */
     Upkeep(
@@ -38,11 +44,15 @@ final class Upkeep {
             Executor maintenance,
             ReplicaDirectory directory,
             EngineSlot slot,
+            MutationLog log,
             Applier applier,
             History history,
             Troubles troubles,
             LoadHooks loads,
             Runnable onNews) {
+        this.loop = loop;
+        this.damageCheckAtMs = loop.nowMs();
+        this.scrub = new Scrub(services, gpid, loop, directory, slot, log, troubles);
         this.slot = slot;
         this.applier = applier;
         this.history = history;
@@ -75,6 +85,10 @@ final class Upkeep {
         return compaction;
     }
 
+    Scrub scrub() {
+        return scrub;
+    }
+
     PartitionSave save() {
         return save;
     }
@@ -103,6 +117,16 @@ final class Upkeep {
         save.onTick(
                 slot.isVacant() ? null : slot.watched(), isPublishing ? -1 : slot.appliedDecree(), history.prepared());
         expiredRows.onTick(role, app != null && ReplicaDirectory.allowsBehind(app));
+        checkBackgroundWork();
+        scrub.onTick(isMember(role));
+    }
+
+    /** Without writes nothing else would reveal that a background compaction has failed. */
+    private void checkBackgroundWork() {
+        if (!slot.isVacant() && loop.nowMs() >= damageCheckAtMs) {
+            damageCheckAtMs = loop.nowMs() + DAMAGE_CHECK_MS;
+            slot.engine().findBackgroundDamage().ifPresent(damage -> troubles.onDamage(slot, slot.engine(), damage));
+        }
     }
 
     boolean isDropping(long generation) {
@@ -111,6 +135,7 @@ final class Upkeep {
 
     void close() {
         save.close();
+        scrub.close();
         expiredRows.close();
     }
 

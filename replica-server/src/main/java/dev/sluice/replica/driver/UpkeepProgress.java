@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.common.file.FileSystem;
+import dev.sluice.replica.disk.ChecksummedJson;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -70,7 +71,7 @@ final class UpkeepProgress {
         isRead = true;
         try {
             if (files.exists(path)) {
-                JsonNode json = JSON.readTree(ReplicaDirectory.readAll(files, path));
+                JsonNode json = ChecksummedJson.read(files, path, Integer.MAX_VALUE);
                 Map<Long, Long> times = new TreeMap<>();
                 for (Map.Entry<String, JsonNode> each : json.path(REPLACED).properties()) {
                     times.put(
@@ -91,7 +92,7 @@ final class UpkeepProgress {
         ObjectNode replaced = json.putObject(REPLACED);
         new TreeMap<>(replacedAtMs).forEach((id, atMs) -> replaced.put(id.toString(), atMs));
         try {
-            ReplicaDirectory.writeAtomically(files, path, JSON.writeValueAsBytes(json));
+            ReplicaDirectory.writeAtomically(files, path, ChecksummedJson.encode(json));
         } catch (IOException e) {
             LOG.warn("{} cannot be written: a restart continues from its previous content", path, e);
         }

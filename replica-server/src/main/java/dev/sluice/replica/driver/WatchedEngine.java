@@ -5,6 +5,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
@@ -79,6 +80,24 @@ final class WatchedEngine implements Engine {
     }
 
     @Override
+    public List<StoredFile> storedFiles() {
+        return engine.storedFiles();
+    }
+
+    @Override
+    public void verify(Path file) {
+        watchWriting(() -> {
+            engine.verify(file);
+            return true;
+        });
+    }
+
+    @Override
+    public Optional<EngineException> findBackgroundDamage() {
+        return engine.findBackgroundDamage();
+    }
+
+    @Override
     public long appliedDecree() {
         return engine.appliedDecree();
     }
@@ -110,12 +129,12 @@ final class WatchedEngine implements Engine {
 
     @Override
     public int removeExpired(List<byte[]> keys, int expiryNow) {
-        return engine.removeExpired(keys, expiryNow);
+        return watchWriting(() -> engine.removeExpired(keys, expiryNow));
     }
 
     @Override
     public long flush() {
-        return engine.flush();
+        return watchWriting(engine::flush);
     }
 
     @Override

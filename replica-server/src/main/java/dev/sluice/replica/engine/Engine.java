@@ -153,6 +153,18 @@ public interface Engine extends ReadableRows, AutoCloseable {
      */
     long checkpoint(Path directory);
 
+    /** The files that hold the durable state of all generations, in ascending order of their numbers. */
+    List<StoredFile> storedFiles();
+
+    /**
+     * Verifies a file of {@link #storedFiles} or of a {@link #checkpoint} against the checksums that were made when it was written.
+     * Throws {@link EngineException.Kind#DAMAGE} on a mismatch. A file that has become obsolete passes. Blocks.
+     */
+    void verify(Path file);
+
+    /** The corruption that a background flush or compaction has run into, if any. Does not wait for the disk. */
+    Optional<EngineException> findBackgroundDamage();
+
     /** Closes once the last snapshot is closed. Does not flush. */
     @Override
     void close();

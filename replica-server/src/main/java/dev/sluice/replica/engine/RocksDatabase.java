@@ -77,6 +77,8 @@ final class RocksDatabase implements AutoCloseable {
     /** The last flush did. */
     private volatile boolean flushFailed;
 
+    private volatile long backgroundErrorsSeen;
+
     private RocksDatabase(RocksSettings settings, RocksDB db, List<ColumnFamilyHandle> families)
             throws RocksDBException {
         this.settings = settings;
@@ -150,6 +152,12 @@ final class RocksDatabase implements AutoCloseable {
                 for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
                     names.add(new String(name, StandardCharsets.UTF_8));
                 }
+            }
+            if (names.isEmpty()) {
+                throw new EngineException(
+                        EngineException.Kind.DAMAGE,
+                        directory + ": CURRENT or the MANIFEST is missing or corrupt",
+                        null);
             }
         } else if (holdsTables(directory)) {
             // A new database has its root file before its first table.
@@ -358,6 +366,15 @@ final class RocksDatabase implements AutoCloseable {
         flushFailed = true;
         flushNow();
         flushFailed = false;
+    }
+
+    /** Throws the error that has stopped background work, if one has occurred since the last call that did not throw. */
+    void throwBackgroundError() throws RocksDBException {
+        long errors = db.getLongProperty("rocksdb.background-errors");
+        if (errors != backgroundErrorsSeen) {
+            requireWritable();
+            backgroundErrorsSeen = errors;
+        }
     }
 
     private void requireWritable() throws RocksDBException {

@@ -37,6 +37,7 @@ final class RocksEngine implements Engine {
     private final Generations generations;
     private final Ingestion ingestion;
     private final WasteSurvey waste;
+    private final FileVerifier verifier;
     /** Of what works on more than one generation: all of their handles stay until the last of it has ended. */
     private final Pins works;
 
@@ -64,6 +65,7 @@ final class RocksEngine implements Engine {
         generations = new Generations(directory, database, publishedLoadId);
         ingestion = new Ingestion(directory, database, generations, steps);
         waste = new WasteSurvey(database);
+        verifier = new FileVerifier(directory, database);
         works = new Pins(generations::close);
         generations.current().liftStallLimitsIfCrowded(database.db());
     }
@@ -449,6 +451,8 @@ final class RocksEngine implements Engine {
         pin();
         publishing.lock();
         try (Checkpoint checkpoint = Checkpoint.create(database.db())) {
+            // RocksDB reports a missing file like a full disk, and the learner would ask again for ever.
+            verifier.verifyMetadata();
             database.flush();
             steps.reached(Step.CHECKPOINT_FLUSHED);
             checkpoint.createCheckpoint(target.toString());
@@ -460,6 +464,43 @@ final class RocksEngine implements Engine {
             works.unpin();
         }
         return decreeOf(target);
+    }
+
+    @Override
+    public List<StoredFile> storedFiles() {
+        pin();
+        try {
+            return verifier.list();
+        } finally {
+            works.unpin();
+        }
+    }
+
+    @Override
+    public void verify(Path file) {
+        pin();
+        try {
+            verifier.verify(file);
+        } finally {
+            works.unpin();
+        }
+    }
+
+    @Override
+    public Optional<EngineException> findBackgroundDamage() {
+        if (!works.pin()) {
+            return Optional.empty();
+        }
+        try {
+            database.throwBackgroundError();
+            return Optional.empty();
+        } catch (RocksDBException e) {
+            // The next write or flush deals with errors of other kinds.
+            return Optional.of(failure(directory, "a background flush or compaction failed", e))
+                    .filter(failure -> failure.kind() == EngineException.Kind.DAMAGE);
+        } finally {
+            works.unpin();
+        }
     }
 
     @Override

@@ -68,13 +68,21 @@ public final class CheckpointShelf {
         }
         files.createDirectories(parent);
         Path directory = parent.resolve(Long.toString(id));
-        long decree = engine.checkpoint(directory);
+        long decree;
         List<LearnFile> contents = new ArrayList<>();
-        for (String name : files.list(directory)) {
-            Path path = directory.resolve(name);
-            if (!files.isDirectory(path)) {
-                contents.add(new LearnFile(name, files.size(path), FileChecksum.of(files, path)));
+        try {
+            decree = engine.checkpoint(directory);
+            for (String name : files.list(directory)) {
+                Path path = directory.resolve(name);
+                if (!files.isDirectory(path)) {
+                    // The checksum for the learner proves only the transfer.
+                    engine.verify(path);
+                    contents.add(new LearnFile(name, files.size(path), FileChecksum.of(files, path)));
+                }
             }
+        } catch (IOException | RuntimeException e) {
+            delete(new Shelved(gpid, learner, directory, contents, clock.nowMs()));
+            throw e;
         }
         synchronized (this) {
             shelved.put(id, new Shelved(gpid, learner, directory, contents, clock.nowMs()));

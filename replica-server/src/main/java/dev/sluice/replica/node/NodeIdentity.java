@@ -7,14 +7,20 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
 import dev.sluice.common.rpc.Formats;
+import dev.sluice.replica.disk.ChecksummedJson;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,11 +71,19 @@ public final class NodeIdentity {
         int format = Formats.FIRST;
         Map<Path, String> directories = new LinkedHashMap<>();
         Set<String> known = new TreeSet<>();
+        List<Path> damaged = new ArrayList<>();
+        List<String> clustersOfReplicas = new ArrayList<>();
         for (Path path : paths) {
             files.createDirectories(path);
             String name = "";
-            if (files.exists(path.resolve(FILE))) {
-                JsonNode json = read(files, path.resolve(FILE));
+            JsonNode json = readIfIntact(files, path.resolve(FILE));
+            if (json == null) {
+                List<String> clusters = clustersOfReplicas(files, path);
+                clustersOfReplicas.addAll(clusters);
+                if (!clusters.isEmpty() || files.exists(path.resolve(FILE))) {
+                    damaged.add(path);
+                }
+            } else {
                 String cluster = json.path("cluster_id").asText();
                 if (!cluster.isEmpty() && !clusterId.isEmpty() && !cluster.equals(clusterId)) {
                     throw new IOException(path + " belongs to cluster '" + cluster + "', " + clusterFoundIn + " to '"
@@ -86,6 +100,10 @@ public final class NodeIdentity {
             }
             directories.put(path, name);
         }
+        if (clusterId.isEmpty()) {
+            clusterId = mostFrequent(clustersOfReplicas);
+        }
+        restoreNames(damaged, directories, known);
         long incarnation = Math.max(last + 1, wallMs);
         int number = 0;
         for (Map.Entry<Path, String> each : directories.entrySet()) {
@@ -164,7 +182,7 @@ public final class NodeIdentity {
                     .put("directory", each.getValue());
             ArrayNode all = json.putArray("directories");
             everKnown.forEach(all::add);
-            write(each.getKey(), JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(json));
+            write(each.getKey(), ChecksummedJson.encode(json));
         }
     }
 
@@ -179,23 +197,60 @@ public final class NodeIdentity {
         files.syncDirectory(directory);
     }
 
-    private static JsonNode read(FileSystem files, Path path) throws IOException {
-        try (FileSystem.File file = files.openForRead(path)) {
-            ByteBuffer content = ByteBuffer.allocate((int) file.size());
-            file.read(content, 0);
-            byte[] bytes = new byte[content.position()];
-            content.flip().get(bytes);
-            JsonNode json = JSON.readTree(bytes);
+    /** Null if the file is missing or corrupt: it is then rebuilt from the other data directories and the replicas. */
+    private static @Nullable JsonNode readIfIntact(FileSystem files, Path path) throws IOException {
+        if (!files.exists(path)) {
+            return null;
+        }
+        try {
+            JsonNode json = ChecksummedJson.read(files, path, Formats.NEWEST);
             int version = json.path("format_version").asInt();
             if (version > Formats.NEWEST) {
                 throw new NewerFormatException(path + ": format version", version, Formats.NEWEST);
             }
             if (version < Formats.FIRST) {
-                throw new IOException(
-                        path + ": format version " + version + ", expected " + Formats.FIRST + " to " + Formats.NEWEST
-                                + ": the file is damaged; copy the one of another data directory of this server");
+                throw new CorruptFileException(path, "format version " + version);
             }
             return json;
+        } catch (CorruptFileException e) {
+            LOG.error("{}; it is rebuilt", e.getMessage());
+            return null;
+        }
+    }
+
+    /** The cluster id of each replica in a data directory. */
+    private static List<String> clustersOfReplicas(FileSystem files, Path directory) throws IOException {
+        List<String> clusters = new ArrayList<>();
+        for (String name : files.list(directory)) {
+            Path file = directory.resolve(name).resolve("replica.json");
+            if (name.matches("\\d+\\.\\d+") && files.exists(file)) {
+                try {
+                    clusters.add(ChecksummedJson.read(files, file, Integer.MAX_VALUE)
+                            .path("cluster_id")
+                            .asText());
+                } catch (IOException e) {
+                    LOG.warn("{} does not tell the cluster of this server", file, e);
+                }
+            }
+        }
+        return clusters;
+    }
+
+    private static String mostFrequent(List<String> clusters) {
+        return new TreeSet<>(clusters)
+                .stream()
+                        .max(Comparator.comparingInt(cluster -> Collections.frequency(clusters, cluster)))
+                        .orElse("");
+    }
+
+    /** Directories that lost only their file take the unclaimed names, so that the server does not miss them for ever. */
+    private static void restoreNames(List<Path> damaged, Map<Path, String> directories, Set<String> known) {
+        List<String> unclaimed = new ArrayList<>(known);
+        unclaimed.removeAll(directories.values());
+        if (unclaimed.size() == damaged.size()) {
+            for (int i = 0; i < damaged.size(); i++) {
+                directories.put(damaged.get(i), unclaimed.get(i));
+            }
         }
     }
 }

@@ -56,6 +56,7 @@ final class OneNode implements Replicas.Listener {
     static final DataDirectory DISK2 = new DataDirectory("two", Path.of("/disk2"));
     static final long GIVEN_UP_MS = 60_000;
     static final long DAMAGED_MS = 600_000;
+    static final long SCRUB_MS = 3_600_000;
 
     final VirtualTime time = new VirtualTime();
     final CrashableFileSystem files = new CrashableFileSystem();
@@ -95,6 +96,8 @@ final class OneNode implements Replicas.Listener {
     /** Runs what waits for a disk. */
     Executor maintenance = time::execute;
 
+    /** How long the transfer throttle makes scrubs wait; 0 lets them pass. */
+    long throttleWaitMs;
     /** Of every app. */
     Map<String, String> envs = Map.of("env", "value");
 
@@ -156,6 +159,8 @@ final class OneNode implements Replicas.Listener {
                 path -> task -> maintenance.execute(task),
                 compactions,
                 ReplicasTest.noSaves(time),
+                new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs),
+                new Corruptions(time),
                 new CheckpointShelf(files, time, Throttle.NONE),
                 new CheckpointFetch(
                         network,

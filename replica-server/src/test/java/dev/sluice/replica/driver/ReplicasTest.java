@@ -237,6 +237,8 @@ final class ReplicasTest {
                 path -> maintenance,
                 new CompactionTurns(maintenance, 1),
                 noSaves(clock),
+                new NodeScrubs(clock, 0, 1 << 20, bytes -> 0),
+                new Corruptions(clock),
                 new CheckpointShelf(files, clock, Throttle.NONE),
                 new CheckpointFetch(
                         new NoNetwork(),

@@ -3,9 +3,12 @@ package dev.sluice.replica.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -82,6 +85,46 @@ class NodeIdentityTest {
                 .isInstanceOf(NewerFormatException.class)
                 .hasMessageContaining("/one/node.json: format version 99");
         assertThat(begin(50, TWO).incarnation()).isEqualTo(201);
+    }
+
+    @Test
+    void aCorruptFileIsRebuiltFromTheOtherDirectory() throws IOException {
+        begin(100, ONE, TWO).adopt("c1");
+        String json = read(ONE.resolve("node.json"));
+        write(ONE.resolve("node.json"), json.replace("c1", "c3"));
+
+        NodeIdentity rebuilt = begin(50, ONE, TWO);
+
+        assertThat(rebuilt.clusterId()).isEqualTo("c1");
+        assertThat(rebuilt.incarnation()).isEqualTo(101);
+        assertThat(rebuilt.lacksDirectories()).isFalse();
+    }
+
+    @Test
+    void theOnlyDirectoryTakesTheClusterOfItsReplicas() throws IOException {
+        begin(100, ONE).adopt("c1");
+        files.createDirectories(ONE.resolve("1.0"));
+        write(ONE.resolve("1.0/replica.json"), "{\"cluster_id\":\"c1\"}");
+
+        write(ONE.resolve("node.json"), "{\"format_ver");
+        assertThat(begin(200, ONE).clusterId()).isEqualTo("c1");
+        files.delete(ONE.resolve("node.json"));
+        assertThat(begin(300, ONE).clusterId()).isEqualTo("c1");
+    }
+
+    private String read(Path path) throws IOException {
+        try (FileSystem.File file = files.openForRead(path)) {
+            ByteBuffer content = ByteBuffer.allocate((int) file.size());
+            file.read(content, 0);
+            return StandardCharsets.UTF_8.decode(content.flip()).toString();
+        }
+    }
+
+    private void write(Path path, String content) throws IOException {
+        files.delete(path);
+        try (FileSystem.File file = files.create(path)) {
+            file.write(StandardCharsets.UTF_8.encode(content), 0);
+        }
     }
 
     private NodeIdentity begin(long wallMs, Path... directories) throws IOException {

@@ -37,7 +37,7 @@ record EngineState(
         NavigableMap<Long, NavigableMap<byte[], byte[]>> kept,
         ServingOrder order,
         CompactionMark compaction) {
-    private static final String FILE = "state";
+    static final String FILE = "state";
     private static final String TEMPORARY = "state.tmp";
     private static final int HEADER_BYTES = 8 * Long.BYTES;
 

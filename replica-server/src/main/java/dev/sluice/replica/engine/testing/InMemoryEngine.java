@@ -6,6 +6,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -31,6 +32,7 @@ final class InMemoryEngine implements Engine {
 
     private final InMemoryEngineFactory factory;
     private final Path directory;
+    private final Path corruptionMark;
     private final FileSystem files;
     private final StagedRows stagedRows;
     private final boolean allowsBehind;
@@ -53,6 +55,7 @@ final class InMemoryEngine implements Engine {
             throws IOException {
         this.factory = factory;
         this.directory = directory;
+        this.corruptionMark = directory.resolve(InMemoryEngineFactory.CORRUPTION_MARK);
         this.files = files;
         this.stagedRows = stagedRows;
         this.allowsBehind = allowsBehind;
@@ -206,6 +209,9 @@ final class InMemoryEngine implements Engine {
     @Override
     public synchronized byte @Nullable [] get(byte[] key) {
         requireOpen();
+        if (!unflushedKeys.contains(key)) {
+            requireIntact();
+        }
         byte[] value = current.rows().get(key);
         return value == null || EngineState.isTombstone(value) ? null : value;
     }
@@ -220,12 +226,13 @@ final class InMemoryEngine implements Engine {
     public synchronized EngineSnapshot snapshot() {
         requireOpen();
         users++;
-        return new InMemorySnapshot(EngineState.visible(current.rows()), this::leave);
+        return new InMemorySnapshot(EngineState.visible(current.rows()), this::leave, this::requireIntact);
     }
 
     @Override
     public synchronized long checkpoint(Path target) {
         requireOpen();
+        requireIntact();
         makeDurable();
         factory.reached(Step.CHECKPOINT_FLUSHED);
         if (files.exists(target)) {
@@ -241,6 +248,30 @@ final class InMemoryEngine implements Engine {
         return durable.decree();
     }
 
+    @Override
+    public synchronized List<StoredFile> storedFiles() {
+        requireOpen();
+        return List.of(new StoredFile(1, directory.resolve(EngineState.FILE), EngineState.size(durable.rows())));
+    }
+
+    @Override
+    public synchronized void verify(Path file) {
+        requireOpen();
+        requireIntact();
+    }
+
+    /** Nothing runs in the background here. */
+    @Override
+    public Optional<EngineException> findBackgroundDamage() {
+        return Optional.empty();
+    }
+
+    private void requireIntact() {
+        if (files.exists(corruptionMark)) {
+            throw new EngineException(EngineException.Kind.DAMAGE, directory + ": block checksum mismatch", null);
+        }
+    }
+
     /** Overwritten rows take no space here. */
     @Override
     public Optional<String> findWaste() {
@@ -251,6 +282,7 @@ final class InMemoryEngine implements Engine {
     @Override
     public synchronized void compact(int targetLevel, boolean rewritesLast) {
         requireOpen();
+        requireIntact();
         flush();
     }
 

@@ -14,6 +14,8 @@ import java.util.Set;
  * again.
  */
 public final class InMemoryEngineFactory implements EngineFactory {
+    static final String CORRUPTION_MARK = "corrupt";
+
     private final FileSystem files;
     private final StagedRows stagedRows;
     private final Set<Path> open = new HashSet<>();
@@ -41,6 +43,24 @@ public final class InMemoryEngineFactory implements EngineFactory {
     public InMemoryEngineFactory(FileSystem files, StagedRows stagedRows) {
         this.files = files;
         this.stagedRows = stagedRows;
+    }
+
+    /**
+     * Marks the stored rows of an engine, open or not, as corrupt, like a flipped bit in a cold block. The engine still opens and takes
+     * writes. Reads of flushed rows, snapshot reads, compactions, checkpoints and scrubs fail until its directory is replaced.
+     */
+    public static void corrupt(FileSystem files, Path engineDirectory) throws IOException {
+        if (!isCorrupt(files, engineDirectory)) {
+            try (FileSystem.File mark = files.create(engineDirectory.resolve(CORRUPTION_MARK))) {
+                mark.sync();
+            }
+            files.syncDirectory(engineDirectory);
+        }
+    }
+
+    /** True from {@link #corrupt} until the engine is replaced. */
+    public static boolean isCorrupt(FileSystem files, Path engineDirectory) {
+        return files.exists(engineDirectory.resolve(CORRUPTION_MARK));
     }
 
     /** Tells of the steps of all engines from now on. */

@@ -11,18 +11,21 @@ import org.jspecify.annotations.Nullable;
 final class InMemorySnapshot implements EngineSnapshot {
     private final NavigableMap<byte[], byte[]> rows;
     private final Runnable leave;
+    private final Runnable requireIntact;
     private int users = 1;
     private boolean closed;
 
     /** @param leave runs once: after this and its last cursor were closed */
-    InMemorySnapshot(NavigableMap<byte[], byte[]> rows, Runnable leave) {
+    InMemorySnapshot(NavigableMap<byte[], byte[]> rows, Runnable leave, Runnable requireIntact) {
         this.rows = rows;
         this.leave = leave;
+        this.requireIntact = requireIntact;
     }
 
     @Override
     public synchronized byte @Nullable [] get(byte[] key) {
         requireOpen();
+        requireIntact.run();
         return rows.get(key);
     }
 
@@ -60,11 +63,13 @@ final class InMemorySnapshot implements EngineSnapshot {
 
         @Override
         public void seek(byte[] key) {
+            requireIntact.run();
             at = rows.ceilingEntry(key);
         }
 
         @Override
         public void seekForPrevious(byte[] key) {
+            requireIntact.run();
             at = rows.floorEntry(key);
         }
 

@@ -1,0 +1,164 @@
+package dev.sluice.replica.engine;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * Verifies the files of an open RocksDB against the checksums that were made when they were written. Bypasses the block cache.
+ * The caller keeps the database open.
+ */
+final class FileVerifier {
+    private static final String CURRENT = "CURRENT";
+    private static final String TABLE_SUFFIX = ".sst";
+    /** A MANIFEST consists of blocks of this size. Each holds records: masked CRC32C, length, type, payload. */
+    private static final int BLOCK_BYTES = 32 << 10;
+
+    private static final int HEADER_BYTES = 7;
+    private static final int CRC_MASK = 0xa282ead8;
+    private static final int CURRENT_BYTES_MAX = 64;
+
+    private final Path directory;
+    private final RocksDatabase database;
+
+    FileVerifier(Path directory, RocksDatabase database) {
+        this.directory = directory;
+        this.database = database;
+    }
+
+    /** The SST files of all column families by number, then CURRENT, which stands for all metadata. */
+    List<StoredFile> list() {
+        List<StoredFile> files = new ArrayList<>();
+        for (LiveFileMetaData table : database.db().getLiveFilesMetaData()) {
+            Path path = resolve(table.fileName());
+            long number = Long.parseLong(String.valueOf(path.getFileName()).replace(TABLE_SUFFIX, ""));
+            files.add(new StoredFile(number, path, table.size()));
+        }
+        files.sort(Comparator.comparingLong(StoredFile::number));
+        files.add(new StoredFile(Long.MAX_VALUE, directory.resolve(CURRENT), 0));
+        return files;
+    }
+
+    /** See {@link Engine#verify}. */
+    void verify(Path file) {
+        if (file.toString().endsWith(TABLE_SUFFIX)) {
+            verifyTable(file);
+        } else if (file.equals(directory.resolve(CURRENT))) {
+            verifyMetadata();
+        }
+    }
+
+    private void verifyTable(Path file) {
+        try (SstFileReader reader = new SstFileReader(database.uncachedFileOptions())) {
+            reader.open(file.toString());
+            reader.verifyChecksum();
+        } catch (RocksDBException e) {
+            boolean isObsolete = directory.equals(file.getParent())
+                    && list().stream().noneMatch(live -> live.path().equals(file));
+            if (isObsolete) {
+                return;
+            }
+            // A flipped bit in a footer may also read as an unsupported format or an invalid argument.
+            boolean lacksDescriptors = String.valueOf(e.getMessage()).contains("Too many open files");
+            throw new EngineException(
+                    lacksDescriptors ? EngineException.Kind.OTHER : EngineException.Kind.DAMAGE,
+                    file + " fails verification: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Checks CURRENT, the records of the MANIFEST, and that every live file exists. */
+    void verifyMetadata() {
+        try {
+            // RocksDB replaces files meanwhile. A file that it has deleted is not listed the second time.
+            Optional<String> fault = findFault();
+            while (fault.isPresent()) {
+                Optional<String> again = findFault();
+                if (again.equals(fault)) {
+                    throw new EngineException(EngineException.Kind.DAMAGE, fault.get(), null);
+                }
+                fault = again;
+            }
+        } catch (IOException | RocksDBException e) {
+            throw RocksEngine.failure(directory, "its metadata cannot be verified", e);
+        }
+    }
+
+    private Optional<String> findFault() throws IOException, RocksDBException {
+        RocksDB.LiveFiles live = database.db().getLiveFiles(false);
+        try {
+            for (String name : live.files) {
+                Path file = resolve(name);
+                if (Files.size(file) == 0) {
+                    return Optional.of(file + " is empty");
+                }
+                if (name.contains("MANIFEST-") && !isManifestIntact(file, live.manifestFileSize)) {
+                    return Optional.of(file + " is truncated or has a record with a wrong checksum");
+                }
+            }
+            return findFaultInCurrent();
+        } catch (NoSuchFileException e) {
+            return Optional.of(e.getFile() + " is missing");
+        }
+    }
+
+    private Optional<String> findFaultInCurrent() throws IOException {
+        Path current = directory.resolve(CURRENT);
+        try (InputStream in = Files.newInputStream(current)) {
+            String text = new String(in.readNBytes(CURRENT_BYTES_MAX), StandardCharsets.US_ASCII);
+            return text.matches("MANIFEST-\\d+\n") && Files.exists(directory.resolve(text.strip()))
+                    ? Optional.empty()
+                    : Optional.of(current + " names no MANIFEST that exists: '" + text.strip() + "'");
+        }
+    }
+
+    private static boolean isManifestIntact(Path manifest, long bytes) throws IOException {
+        try (InputStream in = Files.newInputStream(manifest)) {
+            for (long left = bytes; left > 0; left -= BLOCK_BYTES) {
+                int wanted = (int) Math.min(left, BLOCK_BYTES);
+                byte[] block = in.readNBytes(wanted);
+                if (block.length < wanted || !isBlockIntact(block)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    private static boolean isBlockIntact(byte[] block) {
+        ByteBuffer fields = ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
+        int at = 0;
+        while (block.length - at >= HEADER_BYTES) {
+            int length = Short.toUnsignedInt(fields.getShort(at + Integer.BYTES));
+            if (length > block.length - at - HEADER_BYTES) {
+                return false;
+            }
+            CRC32C crc = new CRC32C();
+            crc.update(block, at + HEADER_BYTES - 1, length + 1);
+            if (Integer.rotateRight((int) crc.getValue(), 15) + CRC_MASK != fields.getInt(at)) {
+                return false;
+            }
+            at += HEADER_BYTES + length;
+        }
+        return true;
+    }
+
+    /** RocksDB's names begin with a slash. */
+    private Path resolve(String name) {
+        return directory.resolve(name.substring(name.lastIndexOf('/') + 1));
+    }
+}
