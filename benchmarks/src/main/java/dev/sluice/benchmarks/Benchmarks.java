@@ -6,6 +6,7 @@ import dev.sluice.benchmarks.data.DataBenchmark;
 import dev.sluice.benchmarks.load.CheckpointBenchmark;
 import dev.sluice.benchmarks.load.LoadBenchmark;
 import dev.sluice.benchmarks.load.MonthBenchmark;
+import dev.sluice.benchmarks.load.ScrubBenchmark;
 import dev.sluice.benchmarks.load.VisibleBenchmark;
 import dev.sluice.benchmarks.meta.MetaBenchmark;
 import dev.sluice.benchmarks.tls.TlsBenchmark;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Command;
             LoadBenchmark.class,
             VisibleBenchmark.class,
             CheckpointBenchmark.class,
+            ScrubBenchmark.class,
             MonthBenchmark.class,
             BuildBenchmark.class,
             ControlPlaneBenchmark.class,

@@ -36,7 +36,7 @@ public final class NodeScrubs {
         FAILED
     }
 
-    /** @param message the cause, for {@link State#CORRUPT} and {@link State#FAILED} */
+    /** The state of a requested scrub, with the cause if it is {@link State#CORRUPT} or {@link State#FAILED}. */
     public record Result(State state, String message) {}
 
     /**

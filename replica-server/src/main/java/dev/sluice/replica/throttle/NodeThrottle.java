@@ -176,6 +176,8 @@ public final class NodeThrottle {
                 () -> state.quietP99Micros());
         metrics.counter("transfer_throttle_cuts", "How often the limit was lowered for reads.", cuts::get);
         metrics.counter(
-                "transfer_bytes", "Bytes that loads and learning transferred to this node.", budget::passedBytes);
+                "transfer_bytes",
+                "Bytes that loads and learning transferred to this node, and that scrubs read.",
+                budget::passedBytes);
     }
 }
