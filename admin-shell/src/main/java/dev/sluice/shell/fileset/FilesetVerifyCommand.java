@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.pegasus.PegasusBackup;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.verify.LayersVerifier;
 import dev.sluice.bulkload.verify.Md5;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -153,6 +156,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                 pool.shutdownNow();
                 files.deleteTree(directory);
             }
+            reportStrayPartitions();
             line.clear();
             PrintWriter out = spec.commandLine().getOut();
             out.printf(
@@ -171,6 +175,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
             try {
                 Manifest manifest = opened.source().readManifest(info, partition);
                 List<SstFile> all = manifest.allFiles();
+                reportStrayFiles(partition, all);
                 List<Path> paths = copies.fetch(partition, new Manifest(all), stop);
                 boolean isRight = true;
                 for (int i = 0; i < paths.size(); i++) {
@@ -200,6 +205,38 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                 release(copies, partition);
             }
             show(done.incrementAndGet());
+        }
+
+        /** A load ignores such a file, so its rows would be missing without an error. */
+        private void reportStrayFiles(int partition, List<SstFile> listed) throws IOException {
+            Set<String> names = listed.stream().map(file -> file.name().value()).collect(Collectors.toSet());
+            String directory = opened.location().partitionPath(partition);
+            for (String name : opened.source().store().list(directory)) {
+                if (name.toLowerCase(Locale.ROOT).endsWith(".sst") && !names.contains(name)) {
+                    report(
+                            partition,
+                            SourceException.damaged(
+                                    directory + "/" + name,
+                                    "is not in the manifest, so a load ignores it. Remove the file, or rebuild the set"));
+                }
+            }
+        }
+
+        private void reportStrayPartitions() throws IOException {
+            BlockStore store = opened.source().store();
+            for (String name : store.list(opened.location().directory())) {
+                String directory = opened.location().directory() + "/" + name;
+                if (name.matches("[0-9]{1,9}")
+                        && Integer.parseInt(name) >= info.partitionCount()
+                        && !store.list(directory).isEmpty()) {
+                    report(
+                            Integer.parseInt(name),
+                            SourceException.damaged(
+                                    directory,
+                                    "is beyond the set's partition_count of " + info.partitionCount()
+                                            + ", so a load ignores it. Remove the directory, or rebuild the set"));
+                }
+            }
         }
 
         /** Deletion marks, and what they and newer rows take the place of. */

@@ -16,7 +16,6 @@ import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -80,19 +79,18 @@ final class ParentPartition {
         return new SstMerge(copies.fetch(partitionIndex, new Manifest(keys), stop));
     }
 
+    /** Links one file into the set that is written. */
+    interface Link {
+        void make(SstFile original, SstFile linked) throws IOException;
+    }
+
     /** The same with all its files in the place of the set that is written. */
-    ParentPartition linked(
-            FileSetSource source, int partitionIndex, SetWriter set, String buildName, LongConsumer onLinked)
-            throws IOException {
+    ParentPartition linked(String buildName, Link link) throws IOException {
         Manifest older = Manifest.ofLayers(files, layers, 0);
         Manifest linked = older.renamed(number -> new SstFileName("%s-kept-%05d.sst".formatted(buildName, number)));
         List<SstFile> from = older.allFiles();
         List<SstFile> to = linked.allFiles();
-        ParallelFiles.forEach(IntStream.range(0, from.size()).boxed().toList(), i -> {
-            String path = source.location().filePath(partitionIndex, from.get(i).name());
-            set.link(partitionIndex, to.get(i).name(), path);
-            onLinked.accept(to.get(i).size());
-        });
+        ParallelFiles.forEach(IntStream.range(0, from.size()).boxed().toList(), i -> link.make(from.get(i), to.get(i)));
         return new ParentPartition(linked.files(), linked.layers());
     }
 

@@ -14,6 +14,7 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.verify.StoredFileVerifier;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.LocalFileSystem;
@@ -137,8 +138,25 @@ public final class PartitionUpload implements PartitionSink {
             throws IOException, SourceException, StoppedException {
         FileSetSource source = new FileSetSource(store, from.location());
         ParentPartition found = ParentPartition.read(source, partitionIndex, patience);
+        ParentPartition linked = found.linked(buildName, (original, link) -> {
+            set.link(partitionIndex, link.name(), from.location().filePath(partitionIndex, original.name()));
+            verify(link, from, onTakenOver);
+        });
         compareWith(found, source, from);
-        return found.linked(source, partitionIndex, set, buildName, onTakenOver);
+        return linked;
+    }
+
+    /** Reads the link and not the original: in some stores the link is a copy, and a restore reads that copy. */
+    private void verify(SstFile link, Parent from, LongConsumer onRead) throws IOException {
+        StoredFileVerifier verifier = new StoredFileVerifier(from.throttle(), from.stop());
+        var unused = UploadedSet.read(patience, () -> {
+            try {
+                verifier.verify(new FileSetSource(store, location).partition(partitionIndex), link, onRead);
+            } catch (StoppedException e) {
+                throw SourceException.ofNode(location.directory(), new IOException("the checkpoint was stopped", e));
+            }
+            return link;
+        });
     }
 
     private ParentPartition copyLoaded(Parent from, String digest, LongConsumer onTakenOver)

@@ -204,7 +204,17 @@ public record BulkLoadInfo(
         return toJson(IN_SWITCH, Origin.UNKNOWN);
     }
 
+    /** What a signature covers. */
+    byte[] toJsonWithoutChecksum() {
+        return fields(partitionCount, Origin.UNKNOWN);
+    }
+
     private byte[] toJson(int writtenPartitionCount, Origin origin) {
+        byte[] json = fields(writtenPartitionCount, origin);
+        return savedApp.isPresent() ? JsonChecksum.append(json) : json;
+    }
+
+    private byte[] fields(int writtenPartitionCount, Origin origin) {
         ObjectNode json = SetJson.MAPPER.createObjectNode();
         json.put("app_id", appId);
         json.put("app_name", appName);

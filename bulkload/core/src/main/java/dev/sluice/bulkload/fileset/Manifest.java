@@ -193,7 +193,8 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
     public byte[] toJson() {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         write(content, layers);
-        return content.toByteArray();
+        // The digest in the description covers everything but the layers.
+        return layers.isEmpty() ? content.toByteArray() : JsonChecksum.append(content.toByteArray());
     }
 
     /** Writes without a tree, which would take several times the memory of the manifest. */

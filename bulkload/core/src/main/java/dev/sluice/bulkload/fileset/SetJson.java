@@ -50,6 +50,7 @@ final class SetJson {
         if (content.length > bytesMax) {
             throw SourceException.damaged(path, content.length + " bytes, at most " + bytesMax + " are read");
         }
+        JsonChecksum.verify(path, content);
         JsonNode node;
         try (JsonParser parser = MAPPER.createParser(content)) {
             node = new JsonTree(path, parser, converters).read();

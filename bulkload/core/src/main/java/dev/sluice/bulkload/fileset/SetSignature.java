@@ -100,7 +100,7 @@ public final class SetSignature {
     }
 
     private static byte[] signedBytes(BulkLoadInfo info) {
-        String json = new String(info.withSignature("").toJson(), StandardCharsets.UTF_8);
+        String json = new String(info.withSignature("").toJsonWithoutChecksum(), StandardCharsets.UTF_8);
         return (PURPOSE + json).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -27,7 +27,7 @@ public final class Md5 {
     public static String of(FileSystem files, Path path, Checksum beside, StopSignal stop)
             throws IOException, StoppedException {
         try (FileSystem.File in = files.openForRead(path)) {
-            MessageDigest digest = MessageDigest.getInstance("MD5");
+            MessageDigest digest = newDigest();
             ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
             long position = 0;
             int read;
@@ -38,6 +38,12 @@ public final class Md5 {
                 position += read;
             }
             return HexFormat.of().formatHex(digest.digest());
+        }
+    }
+
+    static MessageDigest newDigest() {
+        try {
+            return MessageDigest.getInstance("MD5");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java has MD5", e);
         }

@@ -9,9 +9,11 @@ import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.LocalBlockStore;
@@ -28,7 +30,10 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
+import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -259,5 +264,70 @@ final class LayersTest {
                         .filePath(0, full.layers().get(0).keys().get(0).name()));
         assertThatThrownBy(() -> save(2, 1)).isInstanceOf(UnfitParentException.class);
         assertThat(store.list(location(2).partitionPath(0))).isEmpty();
+    }
+
+    private byte[] content(String path) throws Exception {
+        try (InputStream in = store.open(path, 0, store.size(path))) {
+            return in.readAllBytes();
+        }
+    }
+
+    private void overwrite(String path, byte[] content) throws Exception {
+        try (BlockWriter writer = store.create(path)) {
+            writer.write(content);
+            writer.commit();
+        }
+    }
+
+    @Test
+    void aParentWithAnyFlippedOrTruncatedFileIsNotReused() throws Exception {
+        fill(1_000, 100);
+        save(1, 0);
+        put(1, "changed");
+        Manifest parent = save(2, 1);
+        List<String> paths = new ArrayList<>(List.of(
+                location(2).infoPath(),
+                new FileSetSource(store, location(2)).partition(0).manifestPath()));
+        parent.allFiles().forEach(file -> paths.add(location(2).filePath(0, file.name())));
+        for (String path : paths) {
+            byte[] intact = content(path);
+            byte[] flipped = intact.clone();
+            flipped[intact.length / 3] ^= 1;
+            for (byte[] damaged : List.of(flipped, Arrays.copyOf(intact, intact.length - 1))) {
+                overwrite(path, damaged);
+                assertThatThrownBy(() -> save(3, 2), path).isInstanceOf(UnfitParentException.class);
+                assertThat(store.list(location(3).partitionPath(0))).isEmpty();
+            }
+            overwrite(path, intact);
+        }
+        save(3, 2);
+        assertThat(read(location(3))).isEqualTo(rows);
+    }
+
+    @Test
+    void everyFlippedBitInTheDescriptionOrAManifestIsReported() throws Exception {
+        fill(100, 100);
+        save(1, 0);
+        put(1, "changed");
+        byte[] manifest = save(2, 1).toJson();
+        byte[] info = new BulkLoadInfo(0, "users", 1)
+                .withSavedApp(new SavedApp(2, 3, new TreeMap<>(Map.of("default_ttl", "86400"))))
+                .toJson();
+        for (int bit = 0; bit < 8 * info.length; bit++) {
+            byte[] damaged = flip(info, bit);
+            assertThatThrownBy(() -> BulkLoadInfo.parse("info", damaged), "bit %d", bit)
+                    .isInstanceOf(SourceException.class);
+        }
+        for (int bit = 0; bit < 8 * manifest.length; bit++) {
+            byte[] damaged = flip(manifest, bit);
+            assertThatThrownBy(() -> Manifest.parse("manifest", damaged), "bit %d", bit)
+                    .isInstanceOf(SourceException.class);
+        }
+    }
+
+    private static byte[] flip(byte[] content, int bit) {
+        byte[] flipped = content.clone();
+        flipped[bit / 8] ^= (byte) (1 << (bit % 8));
+        return flipped;
     }
 }

@@ -1,0 +1,65 @@
+package dev.sluice.bulkload.verify;
+
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.function.LongConsumer;
+
+/** Compares files in a store with the size and MD5 that their manifest recorded when they were written. Keeps no local copy. */
+public record StoredFileVerifier(TransferThrottle throttle, StopSignal stop) {
+    private static final int BUFFER_BYTES = 64 * 1024;
+
+    /**
+     * Reads the whole file. A missing or different file is ERR_CORRUPTION.
+     *
+     * @param onRead receives the number of bytes of each read
+     */
+    public void verify(PartitionSource partition, SstFile file, LongConsumer onRead)
+            throws SourceException, StoppedException {
+        String path = partition.filePath(file);
+        MessageDigest md5 = Md5.newDigest();
+        try {
+            long size = partition.store().size(path);
+            if (size != file.size()) {
+                throw SourceException.damaged(path, "expected " + file.size() + " bytes, found " + size);
+            }
+            read(partition, file, md5, onRead);
+        } catch (BlockStoreException e) {
+            throw PartitionSource.asSourceException(path, e);
+        } catch (IOException e) {
+            throw SourceException.ofNode(path, e);
+        }
+        String found = HexFormat.of().formatHex(md5.digest());
+        if (file.hasMd5() && !found.equals(file.md5())) {
+            throw SourceException.damaged(path, "expected md5 " + file.md5() + ", found " + found);
+        }
+    }
+
+    private void read(PartitionSource partition, SstFile file, MessageDigest md5, LongConsumer onRead)
+            throws IOException, StoppedException {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        long total = 0;
+        try (InputStream in = partition.open(file, 0, file.size())) {
+            int read;
+            while ((read = in.readNBytes(buffer, 0, buffer.length)) > 0) {
+                throttle.acquire(read, stop);
+                md5.update(buffer, 0, read);
+                total += read;
+                onRead.accept(read);
+            }
+        }
+        if (total < file.size()) {
+            throw new BlockStoreException(
+                    BlockStoreException.Kind.TRANSIENT,
+                    partition.filePath(file) + ": the transfer ended after " + total + " of " + file.size() + " bytes");
+        }
+    }
+}
