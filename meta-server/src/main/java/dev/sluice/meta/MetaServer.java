@@ -182,6 +182,10 @@ public final class MetaServer implements AutoCloseable {
         MemberCommands.register(
                 remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, owner::state);
         MetaMeters.register(metrics, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
+        metrics.gauge(
+                "damaged_checkpoints",
+                "App checkpoints that this leader found corrupt and that still exist.",
+                wired.retention()::damagedCount);
         metrics.counter("failed_loads", "Loads that failed while this server led.", events::failedLoads);
         Settings settings = new Settings(config);
         StandardCommands.register(remote, settings, metrics, loop);

@@ -253,8 +253,8 @@ public record MetaWiring(
         new SaveHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
         new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
-        new DeleteHandler(owner, world.stores(), world.storeThreads()).register(gate);
-        new ListHandler(owner, loop, world.stores(), world.storeThreads()).register(gate);
+        new DeleteHandler(owner, retention, world.storeThreads()).register(gate);
+        new ListHandler(owner, loop, world.stores(), retention, world.storeThreads()).register(gate);
         new EpochHandlers(owner, loop, epochDriver).register(gate);
         new RestoreHandlers(
                         owner,

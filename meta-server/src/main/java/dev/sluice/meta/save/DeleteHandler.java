@@ -1,7 +1,5 @@
 package dev.sluice.meta.save;
 
-import dev.sluice.bulkload.store.BlockStores;
-import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.leader.Decision;
@@ -22,13 +20,14 @@ import java.util.function.Function;
 /** Gives up a checkpoint that an operator does not want any more, unless it is needed. {@link RetentionDriver} deletes it. */
 public final class DeleteHandler {
     private final MetaLeader leader;
-    private final MadeCheckpoints files;
+    private final RetentionDriver retention;
     private final Function<String, ? extends Executor> storeThreads;
 
     /** @param storeThreads run what waits for the store of that name */
-    public DeleteHandler(MetaLeader leader, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+    public DeleteHandler(
+            MetaLeader leader, RetentionDriver retention, Function<String, ? extends Executor> storeThreads) {
         this.leader = leader;
-        this.files = new MadeCheckpoints(stores, new StopSignal());
+        this.retention = retention;
         this.storeThreads = storeThreads;
     }
 
@@ -51,7 +50,7 @@ public final class DeleteHandler {
         }
         return StoreQuestion.ask(
                 storeThreads.apply(newer.get(0).provider()),
-                () -> files.firstWhole(newer),
+                () -> retention.firstIntact(newer),
                 whole -> whole == 0
                         ? CompletableFuture.completedFuture(isNewest(request))
                         : leader.submit((state, wallMs) -> decide(state, request, appId, whole)),

@@ -27,6 +27,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -41,14 +42,20 @@ public final class ListHandler {
     private final MetaLeader leader;
     private final Clock clock;
     private final BlockStores stores;
+    private final RetentionDriver retention;
     private final Function<String, ? extends Executor> storeThreads;
 
     /** @param storeThreads run what waits for the store of that name */
     public ListHandler(
-            MetaLeader leader, Clock clock, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+            MetaLeader leader,
+            Clock clock,
+            BlockStores stores,
+            RetentionDriver retention,
+            Function<String, ? extends Executor> storeThreads) {
         this.leader = leader;
         this.clock = clock;
         this.stores = stores;
+        this.retention = retention;
         this.storeThreads = storeThreads;
     }
 
@@ -153,7 +160,7 @@ public final class ListHandler {
                 .setNext(next);
     }
 
-    private static ListedBackup look(MetaState state, BlockStore store, Entry entry) {
+    private ListedBackup look(MetaState state, BlockStore store, Entry entry) {
         ListedBackup listed = new ListedBackup()
                 .setEpoch(entry.epoch())
                 .setAppName(entry.location().app())
@@ -171,6 +178,10 @@ public final class ListHandler {
             boolean isBeingWritten =
                     state.saves().stream().anyMatch(save -> save.isUnderWay() && save.epoch() == entry.epoch());
             return listed.setMessage(isBeingWritten ? "is being written" : "was not completed");
+        }
+        Optional<String> damage = retention.findDamage(entry.epoch());
+        if (damage.isPresent()) {
+            return listed.setMessage(damage.get());
         }
         try {
             FileSetSource source = new FileSetSource(store, entry.location());

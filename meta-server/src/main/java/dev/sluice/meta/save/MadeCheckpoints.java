@@ -8,11 +8,16 @@ import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.verify.StoredFileVerifier;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.meta.state.Checkpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,18 +29,32 @@ record MadeCheckpoints(BlockStores stores, StopSignal stop) {
         return CheckpointDirectory.location(checkpoint.root(), checkpoint.epoch(), checkpoint.appName());
     }
 
-    /** The epoch of the first that is whole in its store; 0 if none is. */
-    long firstWhole(List<Checkpoint> checkpoints) {
+    /**
+     * The epoch of the first checkpoint whose content is intact; 0 if none is. Where checkpoints share files, the others are verified
+     * too.
+     *
+     * @param damage epochs of corrupt checkpoints with the reason; updated with the findings
+     */
+    long firstIntact(List<Checkpoint> checkpoints, TransferThrottle throttle, Map<Long, String> damage)
+            throws StoppedException {
+        CheckpointVerifier verifier = new CheckpointVerifier(new StoredFileVerifier(throttle, stop));
+        long first = 0;
         for (Checkpoint checkpoint : checkpoints) {
+            if (first != 0 && !verifier.sharesFiles()) {
+                break;
+            }
             try {
-                var unused =
-                        new FileSetSource(stores.require(checkpoint.provider()), location(checkpoint)).requireWhole();
-                return checkpoint.epoch();
+                verifier.verify(new FileSetSource(stores.require(checkpoint.provider()), location(checkpoint)));
+                damage.remove(checkpoint.epoch());
+                first = first == 0 ? checkpoint.epoch() : first;
             } catch (SourceException e) {
-                LOG.warn("checkpoint {} does not count: {}", checkpoint.epoch(), e.getMessage());
+                LOG.warn("checkpoint {} failed verification: {}", checkpoint.epoch(), e.getMessage());
+                if (e.code() == ErrorCode.ERR_CORRUPTION) {
+                    damage.put(checkpoint.epoch(), String.valueOf(e.getMessage()));
+                }
             }
         }
-        return 0;
+        return first;
     }
 
     /** Deletes one, the description first, so that what is left of it after a crash looks like none. Fails unless nothing is left. */

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Which checkpoints may go. Decides and does nothing.
@@ -22,6 +23,11 @@ final class Retention {
 
     /** Those that the schedule of the app has made and does not keep any more, and that nobody needs; the newest first. */
     static List<Checkpoint> surplus(MetaState state, int appId, long wallMs) {
+        return surplus(state, appId, wallMs, Set.of());
+    }
+
+    /** @param damaged epochs that do not count towards the number kept */
+    static List<Checkpoint> surplus(MetaState state, int appId, long wallMs, Set<Long> damaged) {
         AppCheckpoints checkpoints = state.checkpointsOf(appId);
         Schedule schedule = checkpoints.schedule();
         if (schedule == null || !state.requireApp(appId).isAvailable()) {
@@ -29,11 +35,19 @@ final class Retention {
         }
         List<Checkpoint> complete = checkpoints.complete();
         Map<Long, Long> madeAtMs = madeAtMs(complete, wallMs);
-        return complete.stream()
+        List<Checkpoint> scheduled = complete.stream()
                 .filter(Checkpoint::isScheduled)
                 .filter(checkpoint -> checkpoint.provider().equals(schedule.provider())
                         && checkpoint.root().equals(schedule.root()))
-                .skip(schedule.keep())
+                .toList();
+        long oldestKept = scheduled.stream()
+                .map(Checkpoint::epoch)
+                .filter(epoch -> !damaged.contains(epoch))
+                .skip(schedule.keep() - 1L)
+                .findFirst()
+                .orElse(0L);
+        return scheduled.stream()
+                .filter(checkpoint -> checkpoint.epoch() < oldestKept)
                 .filter(checkpoint -> wallMs - madeAtMs.getOrDefault(checkpoint.epoch(), wallMs) >= schedule.keepMs())
                 .filter(checkpoint -> findUse(state, checkpoint).isEmpty())
                 .toList();

@@ -2,7 +2,9 @@ package dev.sluice.meta.save;
 
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
@@ -17,7 +19,9 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -31,12 +35,16 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionDriver.class);
     private static final long LOOK_MS = 1_000;
     private static final long RETRY_MS = 60_000;
+    private static final long VERIFY_BYTES_PER_SECOND = 100L << 20;
 
     private final MetaLeader leader;
     private final EventLoop loop;
     private final Function<String, ? extends Executor> storeThreads;
     private final StopSignal closing = new StopSignal();
     private final MadeCheckpoints files;
+    private final TransferThrottle throttle;
+    /** Why checkpoints are corrupt, by epoch. Not journaled: every leader verifies again before it deletes. */
+    private final Map<Long, String> damage = new ConcurrentHashMap<>();
     /** Until when an app is left alone: its store is asked, or has failed. */
     private final Map<Integer, Long> restsUntilMs = new HashMap<>();
     /** Until when a checkpoint is left alone that could not be deleted; others are not, which may lie elsewhere. */
@@ -52,6 +60,26 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         this.loop = loop;
         this.storeThreads = storeThreads;
         this.files = new MadeCheckpoints(stores, closing);
+        this.throttle = new TransferThrottle(VERIFY_BYTES_PER_SECOND, loop);
+    }
+
+    /** Why the checkpoint is corrupt, if this leader found that it is; from any thread. */
+    public Optional<String> findDamage(long epoch) {
+        return Optional.ofNullable(damage.get(epoch));
+    }
+
+    /** How many checkpoints this leader found corrupt and has not deleted; from any thread. */
+    public int damagedCount() {
+        return damage.size();
+    }
+
+    /** The epoch of the first checkpoint whose content is intact; 0 if none is. Blocks. */
+    long firstIntact(List<Checkpoint> checkpoints) throws SourceException {
+        try {
+            return files.firstIntact(checkpoints, throttle, damage);
+        } catch (StoppedException e) {
+            throw SourceException.ofNode("checkpoints", new IOException("the meta server is shutting down", e));
+        }
     }
 
     @Override
@@ -64,6 +92,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     @Override
     public void onLeadershipLost() {
         leadingTerm = 0;
+        damage.clear();
     }
 
     private void look(long term) {
@@ -73,6 +102,10 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         loop.schedule(LOOK_MS, () -> look(term));
         MetaState state = leader.state();
         restsUntilMs.keySet().removeIf(state::isExpired);
+        damage.keySet()
+                .removeIf(epoch -> state.appCheckpoints().stream()
+                        .flatMap(ofApp -> ofApp.made().stream())
+                        .noneMatch(made -> made.epoch() == epoch));
         for (AppCheckpoints checkpoints : state.appCheckpoints()) {
             if (restsUntilMs.getOrDefault(checkpoints.appId(), 0L) <= loop.nowMs()) {
                 restsUntilMs.remove(checkpoints.appId());
@@ -98,14 +131,16 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
             List<Checkpoint> newer = checkpoints.complete().stream()
                     .filter(checkpoint -> checkpoint.epoch() > newest)
                     .toList();
-            work(appId, 0, newer.get(0).provider(), () -> giveUp(appId, newest, files.firstWhole(newer)));
+            work(appId, 0, newer.get(0).provider(), () -> giveUp(appId, newest, firstIntact(newer)));
         }
     }
 
     /** Nothing is surplus while the servers' clocks disagree. */
     private List<Checkpoint> surplus(MetaState state, int appId) {
         OptionalLong agreedMs = leader.clock().agreedMs();
-        return agreedMs.isPresent() ? Retention.surplus(state, appId, agreedMs.getAsLong()) : List.of();
+        return agreedMs.isPresent()
+                ? Retention.surplus(state, appId, agreedMs.getAsLong(), damage.keySet())
+                : List.of();
     }
 
     private interface Work {

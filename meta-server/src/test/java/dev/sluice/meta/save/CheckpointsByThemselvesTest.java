@@ -202,4 +202,24 @@ final class CheckpointsByThemselvesTest {
         assertThat(ages.seconds(1)).isBetween(3_660.0, 3_662.0);
         assertThat(ages.seconds(2)).isZero();
     }
+
+    @Test
+    void aCheckpointWithCorruptContentDoesNotReplaceAnIntactOne() throws Exception {
+        time.advance(2_000);
+        long first = complete(true);
+        time.advance(HOUR);
+        long corrupt = complete(true);
+        String partition = "/b/" + corrupt + "/users/0/";
+        put(partition + "1.sst", "b");
+        put(
+                partition + "bulk_load_metadata",
+                "{\"files\":[{\"name\":\"1.sst\",\"size\":1,\"md5\":\"0cc175b9c0f1b6a831c399e269772661\"}],"
+                        + "\"file_total_size\":1}");
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(first, corrupt);
+        time.advance(HOUR / 2);
+        long third = complete(true);
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(third);
+    }
 }
