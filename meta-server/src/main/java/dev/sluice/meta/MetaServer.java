@@ -45,6 +45,7 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.StoreThreads;
 import dev.sluice.meta.members.Entry;
 import dev.sluice.meta.members.GroupWatch;
+import dev.sluice.meta.members.JournalRepair;
 import dev.sluice.meta.members.MemberCommands;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
@@ -128,15 +129,20 @@ public final class MetaServer implements AutoCloseable {
         long startedMs = loop.wallMs();
         RpcHandlers handlers = new RpcHandlers();
         ImageStore images = images(config);
-        RatisJournal raft = new RatisJournal(raftOptions(config, self, servers, tls, access), images);
+        RatisOptions raftOptions = raftOptions(config, self, servers, tls, access);
+        Supplier<ServerIdentity> greeting =
+                () -> new ServerIdentity(state().clusterId(), self, startedMs, state().format());
+        JournalRepair.run(
+                raftOptions,
+                images,
+                () -> new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections()));
+        RatisJournal raft = new RatisJournal(raftOptions, images);
         journal = raft;
         List<HostPort> successors = raft.members().replacedBy();
         if (!successors.isEmpty()) {
             endReplaced(successors);
             return;
         }
-        Supplier<ServerIdentity> greeting =
-                () -> new ServerIdentity(state().clusterId(), self, startedMs, state().format());
         NettyRpcClient others = new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections());
         rpcClient = others;
         long silentMsMax = 2 * config.get(MetaOptions.ELECTION_TIMEOUT_MS);

@@ -71,6 +71,70 @@ final class MetaImagesTest {
         }
     }
 
+    /** Each damage hits one member; the group must then have three members again, and all apps. */
+    @Test
+    void aMemberWithADamagedFileRejoins() throws Exception {
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 3, 1);
+        try (Onebox onebox = Onebox.start(layout);
+                SluiceClient client =
+                        SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withAdminTimeoutMs(30_000))) {
+            AdminClient admin = client.admin();
+            Readiness.await(client, 1, (int) PATIENCE.toMillis());
+            admin.createApp("orders", 1, 1, Map.of(), false);
+            writeImage(admin, 1);
+            admin.createApp("later", 1, 1, Map.of(), false);
+            writeImage(admin, 2);
+            int leader = layout.metaServers().indexOf(leader(admin));
+            for (Path image : filesOf(leader, "image-[0-9]+")) {
+                flipBit(image);
+            }
+            int member = (leader + 1) % 3;
+            // The first rejoin needs an image from the leader, whose images are corrupt.
+            for (String damaged : List.of("raft-meta", "log_inprogress_.*", "image-[0-9]+", "member", "group")) {
+                onebox.stopMetaServer(member);
+                String id = Files.readString(filesOf(member, "member").get(0)).strip();
+                assertThat(filesOf(member, damaged)).as(damaged).isNotEmpty();
+                for (Path file : filesOf(member, damaged)) {
+                    if (damaged.equals("raft-meta")) {
+                        Files.delete(file);
+                    } else {
+                        flipBit(file);
+                    }
+                }
+                onebox.startMetaServer(member);
+                await(damaged).atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+                    String newId =
+                            Files.readString(filesOf(member, "member").get(0)).strip();
+                    assertThat(ask(admin, "meta.members").findValuesAsText("id"))
+                            .hasSize(3)
+                            .contains(newId)
+                            .doesNotContain(id);
+                });
+            }
+            onebox.stopMetaServer(leader);
+            admin.createApp("last", 1, 1, Map.of(), false);
+            assertThat(admin.listApps(AppStatus.AS_AVAILABLE))
+                    .extracting(app -> app.getAppName())
+                    .contains("orders", "later", "last");
+        }
+    }
+
+    private List<Path> filesOf(int position, String pattern) throws IOException {
+        Path root = directory.resolve("cluster/meta-" + (position + 1));
+        try (var files = Files.walk(root)) {
+            return files.filter(file -> !file.startsWith(root.resolve("damaged")))
+                    .filter(file -> file.getFileName().toString().matches(pattern))
+                    .toList();
+        }
+    }
+
+    /** In a log segment this hits the length of the first entry. */
+    private static void flipBit(Path file) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        content[8] ^= 0x40;
+        Files.write(file, content);
+    }
+
     /** Asks for an image, and waits until every member has a new one and keeps that many. */
     private void writeImage(AdminClient admin, int kept) throws IOException {
         List<String> before = imagesOf(1);

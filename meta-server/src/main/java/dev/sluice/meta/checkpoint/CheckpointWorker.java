@@ -76,6 +76,15 @@ public final class CheckpointWorker implements StateListener {
         this.disk = disk;
         this.freeHeapBytes = freeHeapBytes;
         this.fetcher = fetcher;
+        images.onDiscarded(() -> loop.execute(this::replaceDiscardedImage));
+    }
+
+    /** The journal before the discarded image may be purged already, so the replacement is written from memory. */
+    private void replaceDiscardedImage() {
+        if (fault.isEmpty()) {
+            Task replacement = new Task(0, leader.applied(), leader.state());
+            disk.execute(() -> write(replacement));
+        }
     }
 
     @Override

@@ -127,11 +127,25 @@ public final class ImageFile {
             throw new DamagedImageException(path, "its first line says nothing of an image", e);
         }
         if (head.layout() != LAYOUT || head.format() > Formats.NEWEST) {
+            requireChecksumIfPresent(path, in);
             throw new IOException(path + " is an image of layout " + head.layout() + " and format version "
                     + head.format() + ": this release reads layout " + LAYOUT + " and format versions up to "
                     + Formats.NEWEST + "; use the release that wrote it");
         }
         return head;
+    }
+
+    /** Distinguishes a flipped bit in a version number from an image of a later release. */
+    private static void requireChecksumIfPresent(Path path, LineReader in) throws IOException {
+        byte[] last = in.next();
+        for (byte[] next = in.next(); last != null && next != null; next = in.next()) {
+            in.sum(last);
+            last = next;
+        }
+        String end = last == null ? "" : new String(last, UTF_8);
+        if (end.startsWith("{\"crc32c\":") && !end.contains(Long.toHexString(in.checksum()))) {
+            throw new DamagedImageException(path, "its checksum does not match", null);
+        }
     }
 
     private static End end(Path path, byte[] line) throws DamagedImageException {

@@ -31,6 +31,8 @@ public final class ImageStore {
     /** The newest first. */
     private List<Image> images = List.of();
 
+    private volatile Runnable onDiscarded = () -> {};
+
     public ImageStore(FileSystem files, Path directory) {
         this(files, directory, () -> {});
     }
@@ -68,6 +70,35 @@ public final class ImageStore {
         images = List.copyOf(found);
         String instead = instead(images);
         damaged.forEach((name, why) -> LOG.error("An image is set aside as {}: {}", name, instead, why));
+    }
+
+    /** Sets what runs, on any thread, after {@link #verify} has discarded an image. */
+    public void onDiscarded(Runnable listener) {
+        onDiscarded = listener;
+    }
+
+    /** Reads the whole image. If that fails, the image is discarded and the failure is thrown. */
+    public void verify(Image image) throws IOException {
+        try {
+            var unused = ImageFile.check(files, image.path());
+        } catch (IOException e) {
+            if (e instanceof DamagedImageException || !files.exists(image.path())) {
+                discard(image, e);
+            }
+            throw e;
+        }
+    }
+
+    private synchronized void discard(Image image, IOException cause) throws IOException {
+        if (!images.contains(image)) {
+            return;
+        }
+        images = images.stream().filter(other -> !other.equals(image)).toList();
+        LOG.error("The meta image {} is corrupt or missing; a new image replaces it", image.path(), cause);
+        if (files.exists(image.path())) {
+            files.rename(image.path(), directory.resolve(image.path().getFileName() + DAMAGED));
+        }
+        onDiscarded.run();
     }
 
     /** What a start goes on from after damage. */

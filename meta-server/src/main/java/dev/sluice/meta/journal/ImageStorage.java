@@ -9,12 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
 import org.apache.ratis.statemachine.StateMachineStorage;
-import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -65,12 +65,40 @@ final class ImageStorage implements StateMachineStorage {
 
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
-        return images.newest().map(ImageStorage::snapshot).orElse(null);
+        return images.newest().map(VerifiedSnapshot::new).orElse(null);
     }
 
-    private static SnapshotInfo snapshot(Image image) {
-        return new SingleFileSnapshotInfo(
-                new FileInfo(resolved(image.path()).toPath(), null), image.term(), image.index());
+    /** Ratis asks for the latest snapshot all the time, but for its files only to send them: the image is verified then. */
+    private final class VerifiedSnapshot implements SnapshotInfo {
+        private final Image image;
+        private boolean isVerified;
+
+        VerifiedSnapshot(Image image) {
+            this.image = image;
+        }
+
+        @Override
+        public TermIndex getTermIndex() {
+            return TermIndex.valueOf(image.term(), image.index());
+        }
+
+        @Override
+        public synchronized List<FileInfo> getFiles() {
+            if (!isVerified) {
+                try {
+                    images.verify(image);
+                } catch (IOException e) {
+                    throw new UncheckedIOException("the meta image " + image.path() + " is not sent", e);
+                }
+                isVerified = true;
+            }
+            return List.of(new FileInfo(resolved(image.path()).toPath(), null));
+        }
+
+        @Override
+        public String toString() {
+            return getTermIndex() + ":" + image.path();
+        }
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class LastMember {
     }
 
     /** Ratis says the same, at length, after five seconds. */
-    private static void requireStopped(Path log) throws IOException {
+    static void requireStopped(Path log) throws IOException {
         Path lock = log.resolve("in_use.lock");
         if (Files.exists(lock)) {
             try (FileChannel file = FileChannel.open(lock, StandardOpenOption.WRITE);

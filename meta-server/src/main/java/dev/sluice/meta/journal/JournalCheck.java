@@ -1,0 +1,204 @@
+package dev.sluice.meta.journal;
+
+import dev.sluice.meta.image.Image;
+import dev.sluice.meta.image.ImageStore;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
+import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.SizeInBytes;
+
+/**
+ * Looks for damage in a journal before Ratis opens it. Ratis would fail on every start, or would skip the damage and then vote as if
+ * it had never acknowledged the lost entries.
+ */
+public final class JournalCheck {
+    private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf("8MB");
+    private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_([0-9]+)|([0-9]+)-([0-9]+))");
+    private static final int SEGMENT_HEADER_BYTES = 8;
+
+    private final RatisOptions options;
+    private final NavigableMap<Long, LogEntryProto> configurations = new TreeMap<>();
+    private long lastIndex = -1;
+    private long lastTerm;
+    private long segmentBytes;
+
+    private JournalCheck(RatisOptions options) {
+        this.options = options;
+    }
+
+    /** Describes the first damage found; empty if the journal is intact or does not exist. I/O errors of the images are thrown. */
+    public static Optional<String> findDamage(RatisOptions options, ImageStore images) throws IOException {
+        new ImageStorage(images).clearUp();
+        images.open();
+        try {
+            new JournalCheck(options).check(images.newest());
+            return Optional.empty();
+        } catch (AccessDeniedException e) {
+            throw e;
+        } catch (IOException | IllegalArgumentException | IllegalStateException e) {
+            return Optional.of(e.toString());
+        }
+    }
+
+    /** Moves the journal and the images into a sibling directory, replacing the copy from an earlier repair. */
+    public static Path moveAside(RatisOptions options, ImageStore images) throws IOException {
+        Files.createDirectories(options.directory());
+        for (String name : list(options.directory())) {
+            LastMember.requireStopped(options.directory().resolve(name));
+        }
+        Path aside = options.directory().resolveSibling("damaged");
+        FileUtils.deleteFully(aside);
+        Files.createDirectories(aside);
+        // The journal moves last: until then a restart finds the damage again.
+        for (Path directory : List.of(images.directory(), options.directory())) {
+            if (Files.exists(directory)) {
+                Files.move(directory, aside.resolve(directory.getFileName()));
+            }
+        }
+        return aside;
+    }
+
+    private void check(Optional<Image> image) throws IOException {
+        Path directory = options.directory();
+        Path current = directory.resolve(GroupId.of(directory).getUuid() + "/current");
+        if (!Files.isDirectory(current) || list(current).isEmpty()) {
+            require(image.isEmpty() && !MemberId.exists(directory), current + " is missing or empty");
+            return;
+        }
+        image.ifPresent(newest -> {
+            lastIndex = newest.index();
+            lastTerm = newest.term();
+        });
+        checkSegments(current);
+        checkVote(current.resolve("raft-meta"));
+        checkConfiguration(current.resolve("raft-meta.conf"), image.isPresent());
+        checkMemberId();
+    }
+
+    private void checkSegments(Path current) throws IOException {
+        Map<Long, Matcher> segments = new TreeMap<>();
+        for (String name : list(current)) {
+            Matcher segment = SEGMENT.matcher(name);
+            if (segment.matches()) {
+                segments.put(Long.valueOf(segment.group(segment.group(1) != null ? 1 : 2)), segment);
+            }
+        }
+        for (Map.Entry<Long, Matcher> segment : segments.entrySet()) {
+            Path file = current.resolve(segment.getValue().group());
+            long start = segment.getKey();
+            String end = segment.getValue().group(3);
+            require(
+                    start <= lastIndex + 1,
+                    "no image or segment has the entries between " + lastIndex + " and " + file);
+            segmentBytes = SEGMENT_HEADER_BYTES;
+            int count = LogSegment.readSegmentFile(
+                    file.toFile(),
+                    LogSegmentPath.matchLogSegment(file).getStartEnd(),
+                    ENTRY_BYTES_MAX,
+                    CorruptionPolicy.EXCEPTION,
+                    null,
+                    this::onEntry);
+            require(end == null || start + count - 1 == Long.parseLong(end), file + " is truncated");
+            requireOnlyPadding(file);
+        }
+    }
+
+    private void onEntry(LogEntryProto entry) {
+        int size = entry.getSerializedSize();
+        segmentBytes += CodedOutputStream.computeUInt32SizeNoTag(size) + size + Integer.BYTES;
+        lastIndex = Math.max(lastIndex, entry.getIndex());
+        lastTerm = Math.max(lastTerm, entry.getTerm());
+        if (entry.hasConfigurationEntry()) {
+            configurations.put(entry.getIndex(), entry);
+        }
+    }
+
+    /** Ratis takes an entry that extends beyond the end of the file for an interrupted write, and drops all that follows. */
+    private void requireOnlyPadding(Path file) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        for (long position = segmentBytes; position < content.length; position++) {
+            require(content[(int) position] == 0, file + " has an incomplete entry at byte " + segmentBytes);
+        }
+    }
+
+    private void checkVote(Path file) throws IOException {
+        Properties vote = new Properties();
+        try (Reader in = Files.newBufferedReader(file)) {
+            vote.load(in);
+        }
+        String term = vote.getProperty("term", "");
+        require(
+                term.matches("[0-9]{1,18}")
+                        && Long.parseLong(term) >= lastTerm
+                        && vote.getProperty("votedFor", "?").matches("(m[0-9]{1,9})?"),
+                file + " holds " + vote + ", expected a vote and a term of at least " + lastTerm);
+    }
+
+    private void checkConfiguration(Path file, boolean hasImage) throws IOException {
+        if (!Files.exists(file)) {
+            require(!hasImage, file + " is missing");
+            return;
+        }
+        LogEntryProto stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
+        require(!peers(stored).isEmpty(), file + " names no members");
+        require(
+                stored.getIndex() <= lastIndex,
+                "the journal ends at index " + lastIndex + ", but " + file + " has index " + stored.getIndex());
+        Map.Entry<Long, LogEntryProto> logged = configurations.floorEntry(stored.getIndex());
+        require(logged == null || peers(logged.getValue()).equals(peers(stored)), file + " differs from the journal");
+        configurations.putIfAbsent(stored.getIndex(), stored);
+    }
+
+    /** An id that the group does not know is replaced by the leader. The id of another member would vote twice. */
+    private void checkMemberId() throws IOException {
+        String id = MemberId.of(options.directory(), options.self());
+        if (configurations.isEmpty()) {
+            return;
+        }
+        String address = options.members().get(options.self()).clients().toString();
+        Set<RaftPeerProto> peers = peers(configurations.lastEntry().getValue());
+        for (RaftPeerProto peer : peers) {
+            require(
+                    !peer.getId().toStringUtf8().equals(id)
+                            || peer.getClientAddress().equals(address)
+                            || peers.stream()
+                                    .noneMatch(other -> other.getClientAddress().equals(address)),
+                    "the member id " + id + " belongs to " + peer.getClientAddress());
+        }
+    }
+
+    private static Set<RaftPeerProto> peers(LogEntryProto entry) {
+        return Set.copyOf(entry.getConfigurationEntry().getPeersList());
+    }
+
+    private static List<String> list(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> file.getFileName().toString()).toList();
+        }
+    }
+
+    private static void require(boolean condition, String damage) throws IOException {
+        if (!condition) {
+            throw new IOException(damage);
+        }
+    }
+}
