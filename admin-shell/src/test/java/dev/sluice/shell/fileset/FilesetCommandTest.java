@@ -523,4 +523,14 @@ class FilesetCommandTest {
                 .isEqualTo(
                         "writing [##################------]  75%  500,000 rows  50,000 rows/s  1.0 MiB written  ETA 0:10");
     }
+
+    @Test
+    void strayFilesAndPartitionsAreReported() throws Exception {
+        assertThat(build(input("rows.csv", "hash_key,sort_key,value\na,1,x\n"))).isZero();
+        Path set = Path.of(root, "onebox", "temp");
+        Files.writeString(set.resolve("0/stray.sst"), "x");
+        Files.writeString(Files.createDirectory(set.resolve("4")).resolve("1.sst"), "x");
+        assertThat(run("verify", "--root=" + root, "--app=temp")).isEqualTo(1);
+        assertThat(err.toString()).contains("stray.sst", "is not in the manifest", "partition_count of 4");
+    }
 }
