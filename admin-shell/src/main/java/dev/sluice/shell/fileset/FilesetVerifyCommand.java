@@ -176,6 +176,10 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                 Manifest manifest = opened.source().readManifest(info, partition);
                 List<SstFile> all = manifest.allFiles();
                 reportStrayFiles(partition, all);
+                if (info.savedApp().isPresent() && !opened.source().isInSwitch()) {
+                    // A checkpoint has a second copy of each manifest, which hides damage to the first.
+                    var unused = opened.source().partition(partition).readManifest();
+                }
                 List<Path> paths = copies.fetch(partition, new Manifest(all), stop);
                 boolean isRight = true;
                 for (int i = 0; i < paths.size(); i++) {

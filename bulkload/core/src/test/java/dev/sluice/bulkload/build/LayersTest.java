@@ -285,6 +285,8 @@ final class LayersTest {
         save(1, 0);
         put(1, "changed");
         Manifest parent = save(2, 1);
+        // Readers would fall back to this second copy of the manifest.
+        store.delete(location(2).partitionPath(0) + "/" + FileSetLocation.manifestName(parent.digest()));
         List<String> paths = new ArrayList<>(List.of(
                 location(2).infoPath(),
                 new FileSetSource(store, location(2)).partition(0).manifestPath()));
