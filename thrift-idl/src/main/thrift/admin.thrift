@@ -534,6 +534,7 @@ struct BackupSchedule {
     9: optional i64 nextMs;          // in answers: when the next one is due, since 1970
     10: optional string policy;      // in answers: the backup policy that it is of
     11: optional string waitsFor;    // in answers: why one that is due has not begun
+    12: optional i64 fullEverySeconds; // the first checkpoint of each such period is full; 0: never
 }
 
 struct QueryBackupSchedulesRequest {

@@ -73,6 +73,13 @@ final class ScheduleCommands {
                 description = "Each stays at least so long, such as 7d.")
         private String keepFor;
 
+        @Option(
+                names = "--full-every",
+                defaultValue = "",
+                paramLabel = "<time>",
+                description = "Write a full checkpoint once per period, such as 7d; 'never' turns this off.")
+        private String fullEvery;
+
         @Option(names = "--off", description = "Write none for now.")
         private boolean off;
 
@@ -91,6 +98,10 @@ final class ScheduleCommands {
             change = at.isEmpty() ? change : change.at(at, zone());
             change = keep == 0 ? change : change.keep(keep);
             change = keepFor.isEmpty() ? change : change.keepFor(Figures.time("--keep-for", keepFor));
+            if (!fullEvery.isEmpty()) {
+                change = change.fullEvery(
+                        fullEvery.equals("never") ? Duration.ZERO : Figures.time("--full-every", fullEvery));
+            }
             if (on && off) {
                 throw new ShellFailure("--on and --off: which of the two?");
             }
@@ -111,7 +122,7 @@ final class ScheduleCommands {
 
     private static void print(ShellSession session, JsonOption json, List<CheckpointSchedule> schedules) {
         TextTable table = TextTable.columns(
-                "schedules", "app", "written", "next", "keep", "keep_for", "to", "policy", "waits_for");
+                "schedules", "app", "written", "next", "keep", "keep_for", "to", "policy", "waits_for", "full_every");
         for (CheckpointSchedule each : schedules) {
             table.add(
                     each.app(),
@@ -123,7 +134,8 @@ final class ScheduleCommands {
                     each.keepSeconds() == 0 ? "-" : Figures.time(Duration.ofSeconds(each.keepSeconds())),
                     each.directory(),
                     each.policy().isEmpty() ? "-" : each.policy(),
-                    each.waitsFor().isEmpty() ? "-" : each.waitsFor());
+                    each.waitsFor().isEmpty() ? "-" : each.waitsFor(),
+                    each.fullEverySeconds() == 0 ? "-" : Figures.time(Duration.ofSeconds(each.fullEverySeconds())));
         }
         session.print(json, table);
     }

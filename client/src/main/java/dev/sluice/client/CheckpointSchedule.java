@@ -16,6 +16,7 @@ import java.util.List;
  * @param nextMs when the next one is due, since 1970; 0 if it is off
  * @param waitsFor why one that is due has not begun, or empty
  * @param policy the backup policy that it is of, or empty
+ * @param fullEverySeconds the first checkpoint of each such period is full; 0: never
  */
 public record CheckpointSchedule(
         String app,
@@ -28,9 +29,26 @@ public record CheckpointSchedule(
         boolean isOff,
         long nextMs,
         String waitsFor,
-        String policy) {
+        String policy,
+        long fullEverySeconds) {
     public CheckpointSchedule {
         at = List.copyOf(at);
+    }
+
+    /** A schedule without periodic full checkpoints. */
+    public CheckpointSchedule(
+            String app,
+            String directory,
+            long everySeconds,
+            List<String> at,
+            String zone,
+            int keep,
+            long keepSeconds,
+            boolean isOff,
+            long nextMs,
+            String waitsFor,
+            String policy) {
+        this(app, directory, everySeconds, at, zone, keep, keepSeconds, isOff, nextMs, waitsFor, policy, 0);
     }
 
     static CheckpointSchedule of(BackupSchedule schedule) {
@@ -45,6 +63,7 @@ public record CheckpointSchedule(
                 schedule.isOff(),
                 schedule.getNextMs(),
                 schedule.getWaitsFor(),
-                schedule.getPolicy());
+                schedule.getPolicy(),
+                schedule.getFullEverySeconds());
     }
 }

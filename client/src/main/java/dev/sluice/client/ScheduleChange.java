@@ -57,4 +57,9 @@ public final class ScheduleChange {
     public ScheduleChange off(boolean isOff) {
         return new ScheduleChange(wanted.deepCopy().setOff(isOff));
     }
+
+    /** The first checkpoint of each such period reuses no files; zero turns this off. Needs format version 7. */
+    public ScheduleChange fullEvery(Duration period) {
+        return new ScheduleChange(wanted.deepCopy().setFullEverySeconds(period.toSeconds()));
+    }
 }

@@ -58,7 +58,20 @@ final class ScheduleChanges {
                 keep,
                 keepSeconds * 1000,
                 wanted.isSetOff() ? wanted.isOff() : before.map(Schedule::isOff).orElse(false),
-                "");
+                "",
+                fullEveryMs(before, wanted));
+    }
+
+    private static long fullEveryMs(Optional<Schedule> before, BackupSchedule wanted) {
+        if (!wanted.isSetFullEverySeconds()) {
+            return before.map(Schedule::fullEveryMs).orElse(0L);
+        }
+        long seconds = wanted.getFullEverySeconds();
+        if (seconds < 0 || seconds > SECONDS_MAX) {
+            throw new IllegalArgumentException(
+                    "a full checkpoint every " + seconds + " s: expected 0 (never) to " + SECONDS_MAX + " s");
+        }
+        return seconds * 1000;
     }
 
     private static void requireBounds(ScheduleTimes times, int keep, long keepSeconds) {

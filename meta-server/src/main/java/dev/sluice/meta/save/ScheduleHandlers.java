@@ -80,7 +80,9 @@ public final class ScheduleHandlers {
             if (app == null) {
                 return Decision.reply(noApp(wanted.getAppName()));
             }
-            Optional<String> tooOld = SaveHandlers.findOldFormat(state, SaveRecord.REMEMBERED_SINCE, "schedules");
+            Optional<String> tooOld = wanted.getFullEverySeconds() > 0
+                    ? SaveHandlers.findOldFormat(state, Schedule.FULL_SINCE, "periodic full checkpoints")
+                    : SaveHandlers.findOldFormat(state, SaveRecord.REMEMBERED_SINCE, "schedules");
             if (tooOld.isPresent()) {
                 return Decision.reply(SaveHandlers.changed(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
             }
@@ -143,6 +145,7 @@ public final class ScheduleHandlers {
                 .setZone(schedule.times().zone())
                 .setKeep(schedule.keep())
                 .setKeepSeconds(schedule.keepMs() / 1000)
+                .setFullEverySeconds(schedule.fullEveryMs() / 1000)
                 .setOff(schedule.isOff())
                 .setPolicy(schedule.policy())
                 .setWaitsFor(ScheduleRules.waitsFor(state, checkpoints, wallMs).orElse(""));

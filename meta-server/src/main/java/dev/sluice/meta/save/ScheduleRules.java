@@ -4,6 +4,7 @@ import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
+import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Save;
 import dev.sluice.meta.state.Schedule;
@@ -49,6 +50,14 @@ final class ScheduleRules {
                 schedule.place().replaceFirst("/$", "") + "/" + below,
                 app.name(),
                 wallMs);
-        return Optional.of(SaveParents.choose(state, save.scheduled()));
+        long previousMs = checkpoints.complete().stream()
+                .filter(Checkpoint::isScheduled)
+                .mapToLong(Checkpoint::atMs)
+                .findFirst()
+                .orElse(0);
+        return Optional.of(
+                schedule.wantsFull(previousMs, wallMs)
+                        ? save.scheduled()
+                        : SaveParents.choose(state, save.scheduled()));
     }
 }

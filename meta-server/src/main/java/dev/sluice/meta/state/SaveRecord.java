@@ -97,7 +97,7 @@ public sealed interface SaveRecord extends MetaRecord {
     record ScheduleSet(int appId, @Nullable Schedule schedule) implements SaveRecord {
         @Override
         public int since() {
-            return REMEMBERED_SINCE;
+            return schedule != null && schedule.fullEveryMs() > 0 ? Schedule.FULL_SINCE : REMEMBERED_SINCE;
         }
 
         @Override

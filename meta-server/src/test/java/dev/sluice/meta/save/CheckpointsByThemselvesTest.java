@@ -222,4 +222,20 @@ final class CheckpointsByThemselvesTest {
         time.advance(HOUR / 2);
         assertThat(made()).containsExactly(third);
     }
+
+    @Test
+    void oneCheckpointPerPeriodIsFull() throws Exception {
+        record(new FormatRaised(Schedule.FULL_SINCE));
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 0, false, "", 3 * HOUR)));
+        time.advance(2_000);
+        complete(true);
+        int full = 0;
+        for (int i = 0; i < 6; i++) {
+            time.advance(HOUR + 2_000);
+            full += last().parentEpoch() == 0 ? 1 : 0;
+            complete(true);
+        }
+        assertThat(full).isEqualTo(2);
+    }
 }
