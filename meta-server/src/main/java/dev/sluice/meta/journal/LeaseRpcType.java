@@ -107,6 +107,12 @@ public final class LeaseRpcType implements RpcType {
                         appender.getFollowerId().toString(),
                         appender.getFollower().getLastRespondedAppendEntriesSendTime());
             }
+            // The appender for a member's old id can fill its log. Ratis then learns the match index only from the
+            // next entry, and an idle group would never admit the member. Committed entries match by definition.
+            FollowerInfo follower = appender.getFollower();
+            if (reply.getResult() == AppendResult.SUCCESS && leader.isFollowerBootstrapping(follower)) {
+                follower.updateMatchIndex(Math.min(reply.getFollowerCommit(), follower.getNextIndex() - 1));
+            }
             leader.onAppendEntriesReply(appender, reply);
         }
 
