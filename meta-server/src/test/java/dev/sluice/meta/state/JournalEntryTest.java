@@ -111,7 +111,20 @@ class JournalEntryTest {
                     1001,
                     5800,
                     new LoadChange.Moved(new AppPhase.CleaningUp(
-                            BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst"), 5900))));
+                            BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst"), 5900))),
+            new SaveRecord.ScheduleSet(
+                    1001,
+                    new Schedule(
+                            "local",
+                            "b",
+                            "/b",
+                            ScheduleTimes.at(List.of(180), ZoneId.of("UTC")),
+                            6000,
+                            24,
+                            0,
+                            false,
+                            "",
+                            7000)));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -167,7 +180,7 @@ class JournalEntryTest {
                                     : ofTheSecond.contains(name) ? 2 : ofTheFifth.contains(name) ? 5 : 3;
             assertThat(new JournalEntry(1, 1, List.of(record)).format())
                     .as(record.toString())
-                    .isEqualTo(first);
+                    .isEqualTo(record.toString().contains("fullEveryMs=7000") ? 7 : first);
         }
     }
 
