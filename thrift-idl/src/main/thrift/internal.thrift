@@ -188,6 +188,8 @@ struct ReplicaReport {
     15: optional bool serving;                           // from a primary: it answers clients; absent: not said, it does
     16: optional SaveReport save;                        // while its directive has an order to save
     17: optional i64 epoch;                              // the last that ended here; absent or 0: none
+    18: optional i64 lastPreparedBallot;                 // as in ReplicaOnDisk
+    19: optional bool wantsNewBallot;                    // with ERROR, from a primary that could not be made: the cause is gone
 }
 
 // One data directory of a node.
@@ -380,6 +382,7 @@ struct LearnRequest {
     6: i64 signature;                // under which the leader made it a learner
     7: bool needsCheckpoint;         // its engine is empty or damaged
     8: i64 stagedLoadId;             // 0: none
+    9: optional i64 lastCommittedBallot;  // under which that mutation was proposed; 0: not known; absent from older releases
 }
 
 struct LearnFile {
@@ -397,6 +400,7 @@ struct LearnReply {
     6: i64 checkpointDecree;
     7: i64 firstPrepareDecree;       // prepares from here on are sent to the learner
     8: string hint;
+    9: optional bool diverged;       // with an error: the learner has committed mutations that the primary has not
 }
 
 // SLUICE_LEARN_FILE

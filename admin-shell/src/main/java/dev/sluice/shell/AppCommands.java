@@ -3,10 +3,12 @@ package dev.sluice.shell;
 import dev.sluice.client.AdminClient;
 import dev.sluice.common.view.AppListView;
 import dev.sluice.common.view.AppView;
+import dev.sluice.common.view.TextTable;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.PatternMatchType;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -200,7 +202,7 @@ final class AppCommands {
 
         @Option(
                 names = {"-d", "--detailed"},
-                description = "Also how healthy they are.")
+                description = "Also how healthy they are, and what partitions without a primary wait for.")
         private boolean detailed;
 
         @Option(
@@ -238,9 +240,10 @@ final class AppCommands {
             for (AppInfo app : AppListView.available(apps)) {
                 configurations.put(app.getAppName(), session.admin().queryConfig(app.getAppName()));
             }
-            session.print(
-                    json,
-                    AppListView.detailed(apps, session.zone(), configurations).tables());
+            List<TextTable> tables = new ArrayList<>(List.of(
+                    AppListView.detailed(apps, session.zone(), configurations).tables()));
+            WaitingPartitions.describe(session.admin(), configurations).ifPresent(tables::add);
+            session.print(json, tables.toArray(TextTable[]::new));
             return Shell.DONE;
         }
 

@@ -114,8 +114,8 @@ final class OperationCommands {
     @Command(
             name = "propose",
             description =
-                    "Proposes one change of a partition's members. ASSIGN_PRIMARY is for a partition that lost all:"
-                            + " what only they had is lost.")
+                    "Proposes one change of a partition's members. ASSIGN_PRIMARY is for a partition that has no live"
+                            + " member or waits for an election: writes that the node lacks are lost.")
     private static final class Propose extends SessionCommand {
         @Option(
                 names = {"-g", "--gpid"},
@@ -165,7 +165,8 @@ final class OperationCommands {
 
     @Command(
             name = "ddd_diagnose",
-            description = "Shows partitions of which no member is left, and what nodes still hold of them.")
+            description =
+                    "Shows partitions that have no live member or wait for an election, and what nodes still hold of them.")
     private static final class Diagnose extends SessionCommand {
         @Option(
                 names = {"-g", "--gpid"},

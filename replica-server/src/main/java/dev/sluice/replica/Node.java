@@ -64,7 +64,7 @@ final class Node implements Replicas.Listener, NodeStream.Node {
     @Override
     public CompletableFuture<List<ReplicaOnDisk>> onDisk() {
         Replicas down = replicas;
-        return down == null ? CompletableFuture.completedFuture(List.of()) : down.onDisk();
+        return down == null ? CompletableFuture.completedFuture(List.of()) : down.inventory();
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaWiring;
 import dev.sluice.replica.driver.Replica;
@@ -302,6 +303,8 @@ final class Cluster implements StateListener {
         for (MetaRecord record : records) {
             if (record instanceof PartitionsConfigured configured) {
                 configured.configurations().forEach(next -> onConfigured(before, next));
+            } else if (record instanceof PartitionsSuspended) {
+                world.count("suspensions");
             }
         }
     }
@@ -338,8 +341,12 @@ final class Cluster implements StateListener {
     }
 
     void restartLater(SimulatedNode node) {
+        restartAfter(node, 100 + chance.nextInt(2_000));
+    }
+
+    void restartAfter(SimulatedNode node, long ms) {
         int run = node.runs();
-        world.time().schedule(100 + chance.nextInt(2_000), () -> {
+        world.time().schedule(ms, () -> {
             if (node.runs() == run && !node.machine().isAlive()) {
                 world.tell(node + " starts again");
                 node.start();
@@ -354,6 +361,18 @@ final class Cluster implements StateListener {
         SimulatedNode successor = newNode(NODES + gone.size());
         nodes.set(nodes.indexOf(lost), successor);
         restartLater(successor);
+        forgetWhenAwaited(lost);
+    }
+
+    /** What an operator does when an election waits for a server that is gone for good. */
+    private void forgetWhenAwaited(SimulatedNode lost) {
+        SimulatedMeta meta = leader();
+        if (meta != null
+                && state().partitions().stream()
+                        .anyMatch(partition -> partition.voters().contains(lost.address()))) {
+            meta.forget(lost.address());
+        }
+        world.time().schedule(1_000, () -> forgetWhenAwaited(lost));
     }
 
     // ---- How it stands
@@ -406,6 +425,9 @@ final class Cluster implements StateListener {
     private String faultOf(Partition partition) {
         Gpid gpid = partition.gpid();
         List<HostPort> members = partition.configuration().members();
+        if (partition.waitsForElection()) {
+            return "waits for " + partition.voters();
+        }
         if (members.size() != REPLICAS) {
             return members.size() + " members";
         }
@@ -415,6 +437,9 @@ final class Cluster implements StateListener {
             Replica replica = node.find(gpid);
             if (replica == null) {
                 return node + " has no replica";
+            }
+            if (node.isCorrupt(gpid)) {
+                return node + " is corrupt";
             }
             if (!replica.view().ballot().equals(partition.ballot())) {
                 return node + " is at ballot " + replica.view().ballot();
@@ -453,6 +478,10 @@ final class Cluster implements StateListener {
     }
 
     void requireEngine(SimulatedNode node, Replica replica) {
+        if (node.isCorrupt(replica.gpid())) {
+            // Its reads fail. The run does not end before it is repaired.
+            return;
+        }
         try (EngineSnapshot snapshot = replica.engine().snapshot()) {
             ledger.requireReplayed(
                     replica.gpid(), node.toString(), replica.engine().appliedDecree(), snapshot);

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *       the others run and are in touch, until its new run has given its places up. With the log fsynced all may at once.
  *   <li>Disks fail one at a time. They may be full all at once.
  *   <li>A machine may lose its disk while every partition is full, and come back under another address.
+ *   <li>The files of one replica server at a time may be damaged, while any processes crash ({@link StorageFaults}).
  *   <li>One server's wall clock may be wrong by seconds or by months.
  *   <li>The network may do anything, and processes may stand still for any time.
  * </ul>
@@ -27,6 +28,7 @@ final class Faults {
     private final Chance chance;
     private final HostPort client;
     private final boolean logFsync;
+    private final StorageFaults storage;
     private boolean healed;
     private @Nullable SimulatedProcess leaving;
     private @Nullable SimulatedNode powerless;
@@ -38,6 +40,7 @@ final class Faults {
         this.chance = cluster.chance().fork("faults");
         this.client = client;
         this.logFsync = logFsync;
+        this.storage = new StorageFaults(cluster, () -> !isFragile() && isCalm(cluster.faultOfPartitions()));
     }
 
     void start() {
@@ -107,6 +110,13 @@ final class Faults {
         }
     }
 
+    /** In two runs of three, the files of one replica server at a time are damaged. */
+    void damageStorage() {
+        if (!cluster.chance().fork("storage faults").oneIn(3)) {
+            storage.start();
+        }
+    }
+
     private void misadjustClock(Chance ofClocks) {
         SimulatedMeta leader = cluster.leader();
         Machine machine = leader != null && ofClocks.nextBoolean()
@@ -166,7 +176,7 @@ final class Faults {
     private void loseDiskInALoad(Chance ofDisks) {
         boolean loads = cluster.state().loads().byApp().values().stream()
                 .anyMatch(load -> load.phase().isLoading());
-        if (!loads || isFragile() || !isCalm(cluster.faultOfPartitions())) {
+        if (!loads || isFragile() || storage.isUnrepaired() || !isCalm(cluster.faultOfPartitions())) {
             later(20, () -> loseDiskInALoad(ofDisks));
             return;
         }
@@ -179,6 +189,7 @@ final class Faults {
     /** No more faults; all that is down or apart comes back. */
     void heal() {
         healed = true;
+        storage.stop();
         world.tell("everything heals");
         cluster.network().heal();
         cluster.network().setWeather(Weather.FINE);
@@ -295,7 +306,7 @@ final class Faults {
             return;
         }
         // The others have to be there until the leader has taken its places from it.
-        if (isCalm(cluster.faults())) {
+        if (!storage.isUnrepaired() && isCalm(cluster.faults())) {
             SimulatedNode node = any();
             powerless = node;
             for (SimulatedNode other : cluster.nodes()) {

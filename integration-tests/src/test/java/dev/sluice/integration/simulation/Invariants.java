@@ -138,7 +138,9 @@ final class Invariants implements ObservedEngines.Observer {
             throw new AssertionError("NothingVisibleBeforePublish: " + gpid + " on " + node + " applies " + publish);
         }
         boolean isFirst = cluster.ledger().applied(gpid, node.toString(), decree, rows, publish);
-        cluster.ledger().requireTouched(gpid, node.toString(), decree, engine);
+        if (!node.isCorrupt(gpid)) {
+            cluster.ledger().requireTouched(gpid, node.toString(), decree, engine);
+        }
         if (isFirst && publish != null) {
             cluster.publishes()
                     .begun(

@@ -7,11 +7,15 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.admin.ConfigType;
 import dev.sluice.wire.admin.DropAppOptions;
 import dev.sluice.wire.admin.DropAppRequest;
+import dev.sluice.wire.admin.ProposalAction;
+import dev.sluice.wire.admin.ProposeBalancerRequest;
 import dev.sluice.wire.admin.RecallAppRequest;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +74,25 @@ final class Scenario {
     void recall() {
         RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName("");
         assertThat(ask(heard -> administrator.ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr(), heard)))
+                .isEqualTo("ERR_OK");
+    }
+
+    /** The members of the partition that have the row. */
+    List<HostPort> holders(Gpid gpid, String key) {
+        return cluster.state().requirePartition(gpid).configuration().members().stream()
+                .filter(member -> replica(member, gpid).engine().get(key.getBytes(UTF_8)) != null)
+                .toList();
+    }
+
+    /** Accepts the risk of a waiting partition, as an operator does. */
+    void assignPrimary(Gpid gpid, SimulatedNode node) {
+        ProposeBalancerRequest request = new ProposeBalancerRequest()
+                .setGpid(Wire.gpid(gpid))
+                .setActionList(List.of(new ProposalAction()
+                        .setTarget(Wire.address(node.address()))
+                        .setNode(Wire.address(node.address()))
+                        .setType(ConfigType.CT_ASSIGN_PRIMARY)));
+        assertThat(ask(heard -> administrator.ask(AdminRpcs.PROPOSE_BALANCER, request, reply -> reply.getErr(), heard)))
                 .isEqualTo("ERR_OK");
     }
 

@@ -7,7 +7,10 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.MetaWiring;
 import dev.sluice.meta.image.ImageStore;
+import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -88,6 +91,15 @@ final class SimulatedMeta {
             cluster.network().bind(address, handlers, process);
             owner.start();
         });
+    }
+
+    /** Does what {@code forget_node} does for a server that is gone for good. */
+    void forget(HostPort node) {
+        MetaLeader owner = leader;
+        if (owner != null) {
+            var unused = owner.submit(
+                    (state, wallMs) -> Decision.record(node, new NodeRegistered(node, Node.NO_RUN, wallMs)));
+        }
     }
 
     void kill() {

@@ -84,6 +84,12 @@ final class SimulatedNode {
         return now == null ? null : now.replicas().find(gpid);
     }
 
+    /** True if the engine of that replica has a corrupt block. */
+    boolean isCorrupt(Gpid gpid) {
+        return InMemoryEngineFactory.isCorrupt(
+                machine.disk(), DATA.get(0).path().resolve(gpid + "/engine"));
+    }
+
     void start() {
         ready = false;
         identity = null;

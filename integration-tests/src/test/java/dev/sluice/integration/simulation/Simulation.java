@@ -74,6 +74,7 @@ final class Simulation {
         faults.renewMetas();
         faults.stopInOrder();
         faults.misadjustClock();
+        faults.damageStorage();
         cluster.world().runUntil(cluster.world().nowMs() + faultyMs);
         faults.heal();
         cluster.world().runUntil(cluster.world().nowMs() + CALM_MS);

@@ -117,6 +117,8 @@ final class SimulationTest {
             "fault: disk fails",
             "fault: disk error",
             "fault: wrong clock",
+            "fault: storage",
+            "suspensions",
             "fault: disk lost in a load",
             "fault: all replica servers killed",
             "fault: replica server stopped in order",

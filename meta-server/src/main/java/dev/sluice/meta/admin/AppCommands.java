@@ -18,6 +18,8 @@ import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.DropAppOptions;
 import dev.sluice.wire.admin.DropAppRequest;
@@ -116,6 +118,7 @@ final class AppCommands {
     private Decision<RecallAppResponse> recallFromBestCopies(MetaState state, AppRecalled recalled) {
         ClusterView view = care.view(state);
         List<Configuration> changed = new ArrayList<>();
+        List<Suspension> suspensions = new ArrayList<>();
         for (Partition partition : state.partitionsOf(recalled.appId())) {
             Recall.Outcome outcome = Recall.of(state, partition, view);
             if (outcome instanceof Recall.Undecided undecided) {
@@ -129,6 +132,9 @@ final class AppCommands {
                                 + blocked.server() + " may have the most complete one: start that server, or run"
                                 + " 'forget_node " + blocked.server() + "' if it is gone for good, and recall again"));
             }
+            if (outcome instanceof Recall.Suspended suspended) {
+                suspensions.add(suspended.suspension());
+            }
             if (outcome instanceof Recall.Ready ready && !ready.configuration().equals(partition.configuration())) {
                 changed.add(ready.configuration());
             }
@@ -139,11 +145,26 @@ final class AppCommands {
                             .setHintMessage("the app's partitions are being reconfigured: try again"),
                     new PartitionsConfigured(view.wallMs(), changed.subList(0, CONFIGURATIONS_MAX)));
         }
-        List<MetaRecord> records = changed.isEmpty()
-                ? List.of(recalled)
-                : List.of(new PartitionsConfigured(view.wallMs(), changed), recalled);
+        if (suspensions.size() > CONFIGURATIONS_MAX) {
+            return Decision.record(
+                    refuseRecall(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
+                            .setHintMessage("the app's partitions are being suspended: try again"),
+                    new PartitionsSuspended(suspensions.subList(0, CONFIGURATIONS_MAX)));
+        }
+        List<MetaRecord> records = new ArrayList<>();
+        if (!changed.isEmpty()) {
+            records.add(new PartitionsConfigured(view.wallMs(), changed));
+        }
+        if (!suspensions.isEmpty()) {
+            records.add(new PartitionsSuspended(suspensions));
+        }
+        records.add(recalled);
         MetaState after = state.replay(records);
-        warnOfLostPartitions(after.partitionsOf(recalled.appId()), view);
+        warnOfLostPartitions(
+                after.partitionsOf(recalled.appId()).stream()
+                        .filter(partition -> !partition.waitsForElection())
+                        .toList(),
+                view);
         AppInfo info = AppInfos.onWire(after, after.requireApp(recalled.appId()));
         return new Decision<>(refuseRecall(ErrorCode.ERR_OK).setInfo(info), records);
     }

@@ -1,10 +1,12 @@
 package dev.sluice.meta.admin;
 
+import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Election;
 import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.leader.Command;
@@ -23,7 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Which partitions no member is left of, and what the nodes that may have something of them hold. */
+/** Which partitions have no live member or wait for an election, and what the nodes that may have something of them hold. */
 final class Diagnosis {
     private static final long UNKNOWN = -1;
 
@@ -52,15 +54,22 @@ final class Diagnosis {
                             || scope.partitionIndex() < 0
                             || scope.partitionIndex() == gpid.partitionIndex());
             if (isWanted && app.isAvailable() && isLost(partition, view)) {
-                lost.add(describe(app, partition, view));
+                lost.add(describe(app, partition, view)
+                        .setReason(
+                                partition.waitsForElection()
+                                        ? Election.of(state, partition, view).describe()
+                                        : "no member is alive: "
+                                                + partition.configuration().members()));
             }
         }
         return refuse(ErrorCode.ERR_OK).setPartitions(lost);
     }
 
     private static boolean isLost(Partition partition, ClusterView view) {
-        return !partition.isUnconfigured()
-                && partition.configuration().members().stream().allMatch(node -> view.standing(node) == Standing.DEAD);
+        return partition.waitsForElection()
+                || (!partition.isUnconfigured()
+                        && partition.configuration().members().stream()
+                                .allMatch(node -> view.standing(node) == Standing.DEAD));
     }
 
     private static DddPartitionInfo describe(App app, Partition partition, ClusterView view) {
@@ -77,8 +86,7 @@ final class Diagnosis {
         return new DddPartitionInfo()
                 .setConfig(RoutingQuery.onWire(
                         partition, app, Set.copyOf(partition.configuration().members())))
-                .setDropped(infos)
-                .setReason("no member is alive: " + partition.configuration().members());
+                .setDropped(infos);
     }
 
     private static DddNodeInfo describe(HostPort node, long droppedMs, Gpid gpid, ClusterView view) {
@@ -88,8 +96,13 @@ final class Diagnosis {
                 .setDropTimeMs(droppedMs)
                 .setIsAlive(view.isLive(node))
                 .setIsCollected(replica != null)
-                .setBallot(replica == null ? UNKNOWN : replica.ballot().number())
+                .setBallot(replica == null ? UNKNOWN : ballotOfData(replica).number())
                 .setLastCommittedDecree(replica == null ? UNKNOWN : replica.lastCommittedDecree())
                 .setLastPreparedDecree(replica == null ? UNKNOWN : replica.lastPreparedDecree());
+    }
+
+    /** Tools rank copies by this ballot. The ballot that a replica has last heard of says nothing about its log. */
+    private static Ballot ballotOfData(ReplicaView replica) {
+        return replica.lastPreparedBallot().equals(Ballot.NONE) ? replica.ballot() : replica.lastPreparedBallot();
     }
 }

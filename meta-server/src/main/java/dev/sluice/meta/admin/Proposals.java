@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * What operators propose for one partition: to move or copy its primary, to copy a secondary, to add or remove a member. The
  * actions of a proposal are taken together, as the move that they come to; the guardian carries it out.
  *
- * <p>{@code ASSIGN_PRIMARY} is for a partition of which no member is left: a node becomes its only member at once, with what it
+ * <p>{@code ASSIGN_PRIMARY} is for a partition that has no live member or waits for an election: a node becomes its only member at once, with what it
  * has. What only the lost members had is lost; a node that has no replica at all is refused unless the proposal is forced.
  */
 final class Proposals {
@@ -70,7 +70,9 @@ final class Proposals {
         if (partition == null || wanted == null) {
             return refused(gpid, ErrorCode.ERR_INVALID_PARAMETERS);
         }
-        if (!care.functionLevel(state).repairs()) {
+        // Too few live nodes freeze the cluster, and that is when an election waits.
+        boolean endsElection = wanted.assigned() != null && partition.waitsForElection();
+        if (!endsElection && !care.functionLevel(state).repairs()) {
             return refused(gpid, ErrorCode.ERR_STATE_FREEZED);
         }
         ClusterView view = care.view(state);
@@ -81,7 +83,8 @@ final class Proposals {
             return assign(partition, wanted.assigned(), request.isForce(), view);
         }
         Configuration now = partition.configuration();
-        Optional<String> problem = wanted.findProblem(now, view);
+        Optional<String> problem =
+                partition.waitsForElection() ? Optional.of("it waits for an election") : wanted.findProblem(now, view);
         if (problem.isPresent()) {
             LOG.info("{}: proposal refused, {}: {}", gpid, problem.get(), request.getActionList());
             return refused(gpid, ErrorCode.ERR_INVALID_PARAMETERS);
@@ -92,8 +95,9 @@ final class Proposals {
 
     private static Decision<Outcome> assign(Partition partition, HostPort node, boolean force, ClusterView view) {
         Gpid gpid = partition.gpid();
-        boolean lost =
-                partition.configuration().members().stream().allMatch(member -> view.standing(member) == Standing.DEAD);
+        boolean lost = partition.waitsForElection()
+                || partition.configuration().members().stream()
+                        .allMatch(member -> view.standing(member) == Standing.DEAD);
         boolean hasReplica = view.findReplica(node, gpid).isPresent();
         if (!lost || !view.isLive(node) || !(hasReplica || force)) {
             LOG.info(

@@ -76,7 +76,7 @@ final class RoutingQuery {
 
     static PartitionConfiguration onWire(Partition partition, App app, Set<HostPort> dead) {
         List<HostPort> members = partition.configuration().members();
-        boolean isLost = dead.containsAll(members);
+        boolean isLost = partition.waitsForElection() || dead.containsAll(members);
         List<WireAddress> drops = new ArrayList<>();
         partition.lastDrops().forEach(drop -> drops.add(Wire.address(drop.node())));
         if (isLost) {

@@ -1,12 +1,15 @@
 package dev.sluice.meta.guardian;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,9 +18,9 @@ import java.util.Optional;
  * Settles what new runs of replica servers mean for the configurations that they are in.
  *
  * <p>A new run may have lost what was not fsynced. So it leaves every configuration that has a live member, and comes back as
- * a learner. While a silent member may be alive, it waits. When every other member is dead, or arriving too, the best of
- * those that arrive, by what is on their disks, is taken as it is, and the others leave. An arriving node whose disk has
- * nothing of the partition leaves it to any member that may have something, even if that one is dead.
+ * a learner. While a silent member may be alive, it waits. When every other member is dead, failed, or arriving too, an
+ * {@link Election} chooses the primary. If its voters have not answered yet, the partition is suspended, and the node is registered for
+ * its other partitions.
  *
  * <p>A dropped app takes no writes and has no learners, so nothing would add a member back. Its members stay unless they have lost
  * data, and {@link Recall} compares their copies later.
@@ -28,7 +31,7 @@ public final class Arrivals {
     private Arrivals() {}
 
     /** Returns the records that settle what can be settled now. */
-    public static List<MetaRecord> settle(MetaState state, ClusterView view) {
+    public static List<MetaRecord> settle(MetaState state, ClusterView view, int minReplicaCount) {
         List<HostPort> arriving = view.nodes().keySet().stream()
                 .filter(node -> view.standing(node) == Standing.ARRIVING)
                 .toList();
@@ -36,27 +39,51 @@ public final class Arrivals {
             return List.of();
         }
         List<Configuration> configurations = new ArrayList<>();
+        List<Suspension> suspensions = new ArrayList<>();
         List<HostPort> open = new ArrayList<>();
         for (Partition partition : state.partitions()) {
             List<HostPort> suspects = partition.configuration().members().stream()
                     .filter(arriving::contains)
                     .toList();
-            if (suspects.isEmpty()) {
+            if (suspects.isEmpty() || partition.waitsForElection()) {
                 continue;
             }
-            Optional<Configuration> settled =
-                    state.requireApp(partition.gpid().appId()).isAvailable()
-                            ? settle(partition, suspects, view)
-                            : Optional.of(settleDropped(partition, suspects, view));
-            if (settled.isEmpty()) {
+            App app = state.requireApp(partition.gpid().appId());
+            Configuration now = partition.configuration();
+            List<HostPort> others = now.members().stream()
+                    .filter(node -> !suspects.contains(node))
+                    .toList();
+            List<HostPort> running = others.stream()
+                    .filter(node -> view.isLive(node) && !view.hasFailed(node, partition))
+                    .toList();
+            Configuration next = now;
+            if (!app.isAvailable()) {
+                next = settleDropped(partition, suspects, view);
+            } else if (!running.isEmpty()) {
+                next = keeping(now, others, running, partition, view);
+            } else if (others.stream().anyMatch(node -> view.standing(node) == Standing.SILENT)) {
                 open.addAll(suspects);
-            } else if (!settled.get().equals(partition.configuration())) {
-                configurations.add(settled.get());
+            } else {
+                List<HostPort> voters = Election.voters(app, partition, minReplicaCount);
+                Optional<HostPort> winner = new Election(state, partition, voters, view).findWinner();
+                if (winner.isPresent()) {
+                    next = alone(now, winner.get());
+                } else if (state.format() >= PartitionsSuspended.SINCE) {
+                    suspensions.add(new Suspension(partition.gpid(), voters));
+                } else {
+                    next = withoutElection(partition, suspects, others, view);
+                }
+            }
+            if (!next.equals(now)) {
+                configurations.add(next);
             }
         }
         List<MetaRecord> records = new ArrayList<>();
         if (!configurations.isEmpty()) {
             records.add(new PartitionsConfigured(view.wallMs(), configurations));
+        }
+        if (!suspensions.isEmpty()) {
+            records.add(new PartitionsSuspended(suspensions));
         }
         for (HostPort node : arriving) {
             NodeView arrived = view.nodes().get(node);
@@ -67,25 +94,23 @@ public final class Arrivals {
         return records;
     }
 
-    /** Returns the configuration in which no arriving node is suspect any more, or nothing while that cannot be said. */
-    private static Optional<Configuration> settle(Partition partition, List<HostPort> suspects, ClusterView view) {
+    /** For formats that cannot record a suspension: trusts the best arriving copy, or leaves the partition to the other members. */
+    private static Configuration withoutElection(
+            Partition partition, List<HostPort> suspects, List<HostPort> others, ClusterView view) {
         Configuration now = partition.configuration();
-        List<HostPort> others =
-                now.members().stream().filter(node -> !suspects.contains(node)).toList();
-        List<HostPort> live = others.stream().filter(view::isLive).toList();
-        if (!live.isEmpty()) {
-            return Optional.of(keeping(now, others, live, partition, view));
-        }
-        if (others.stream().anyMatch(node -> view.standing(node) == Standing.SILENT)) {
-            return Optional.empty();
-        }
-        HostPort best =
-                suspects.stream().max(Fitness.of(partition.gpid(), view)).orElseThrow();
-        if (view.findReplica(best, partition.gpid()).isEmpty() && !others.isEmpty()) {
-            return Optional.of(keeping(now, others, others, partition, view));
-        }
-        boolean isAlone = now.isPrimary(best) && now.members().size() == 1;
-        return Optional.of(isAlone ? now : now.next(best, List.of()));
+        List<HostPort> holders = suspects.stream()
+                .filter(node -> view.findReplica(node, partition.gpid())
+                        .filter(replica -> !replica.isFailed())
+                        .isPresent())
+                .toList();
+        return Fitness.mostComplete(holders, partition.gpid(), view)
+                .map(best -> alone(now, best))
+                .orElseGet(() ->
+                        others.isEmpty() ? alone(now, suspects.get(0)) : keeping(now, others, others, partition, view));
+    }
+
+    private static Configuration alone(Configuration now, HostPort primary) {
+        return now.members().equals(List.of(primary)) ? now : now.next(primary, List.of());
     }
 
     /** Removes the arriving members that lack the replica, or lack mutations that another member has committed. */

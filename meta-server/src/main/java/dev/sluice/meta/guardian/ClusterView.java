@@ -2,6 +2,7 @@ package dev.sluice.meta.guardian;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.Partition;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -38,5 +39,12 @@ public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
     public Optional<ReplicaView> findReplica(HostPort node, Gpid gpid) {
         NodeView view = nodes.get(node);
         return view == null ? Optional.empty() : view.findReplica(gpid);
+    }
+
+    /** True if the node has said under the partition's current ballot that its replica cannot serve. */
+    boolean hasFailed(HostPort node, Partition partition) {
+        return findReplica(node, partition.gpid())
+                .filter(replica -> replica.isFailed() && replica.ballot().equals(partition.ballot()))
+                .isPresent();
     }
 }

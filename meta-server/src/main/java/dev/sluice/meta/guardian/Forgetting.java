@@ -21,6 +21,9 @@ public final class Forgetting {
         }
         List<Gpid> held = state.partitions().stream()
                 .filter(partition -> partition.configuration().hasMember(node))
+                // Forgetting the server answers an election with "empty"; the other members decide it.
+                .filter(partition ->
+                        !partition.waitsForElection() || partition.secondaries().isEmpty())
                 .map(Partition::gpid)
                 .filter(gpid -> state.requireApp(gpid.appId()).isAvailable())
                 .toList();

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *       it serves no more.
  * </ol>
  *
- * <p>A member that is silent or arriving holds everything up that depends on it; {@link Arrivals} settles the latter. One that has
+ * <p>A member that is silent or arriving holds everything up that depends on it; {@link Arrivals} settles the latter, and an {@link Election} resumes a suspended partition. One that has
  * said farewell counts as dead at once, where enough others stay.
  */
 public final class Guardian {
@@ -107,6 +107,11 @@ public final class Guardian {
                 assign(app, partition);
                 return;
             }
+            if (partition.waitsForElection()) {
+                waiting.put(
+                        partition.gpid(), Election.of(state, partition, view).describe());
+                return;
+            }
             if (learners.isEmpty() && isComplete(app, partition, primary)) {
                 return;
             }
@@ -119,6 +124,8 @@ public final class Guardian {
                 Optional<Configuration> next = withNewPrimary(partition, primary);
                 if (next.isPresent()) {
                     configurations.add(next.get());
+                } else if (failed && wantsNewBallot(primary, partition)) {
+                    configurations.add(partition.configuration().next(primary, partition.secondaries()));
                 } else if (failed && standing != Standing.DEAD) {
                     waiting.put(partition.gpid(), "primary " + primary + " has failed and is the last with the data");
                     learnersWanted(app, partition, learners, null);
@@ -408,9 +415,14 @@ public final class Guardian {
         }
 
         private boolean isFailed(HostPort node, Partition partition) {
-            return view.findReplica(node, partition.gpid())
-                    .filter(replica -> replica.isFailed() && replica.ballot().equals(partition.ballot()))
-                    .isPresent();
+            return view.hasFailed(node, partition);
+        }
+
+        private boolean wantsNewBallot(HostPort primary, Partition partition) {
+            return view.isLive(primary)
+                    && view.findReplica(primary, partition.gpid())
+                            .filter(ReplicaView::wantsNewBallot)
+                            .isPresent();
         }
 
         private String describe(Partition partition) {

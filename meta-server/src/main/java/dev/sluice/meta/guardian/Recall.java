@@ -5,6 +5,8 @@ import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,9 @@ public final class Recall {
     /** The partition returns with this configuration, which may be its current one. */
     public record Ready(Configuration configuration) implements Outcome {}
 
+    /** No running copy is known to be complete: the partition returns and waits for an {@link Election}. */
+    public record Suspended(Suspension suspension) implements Outcome {}
+
     /** The server is silent or registering. It is alive or dead within a grace period, and the recall can be decided then. */
     public record Undecided(HostPort server) implements Outcome {}
 
@@ -47,6 +52,9 @@ public final class Recall {
 
     private Outcome decide() {
         Configuration now = partition.configuration();
+        if (partition.waitsForElection()) {
+            return new Ready(now);
+        }
         List<HostPort> holders = now.members().stream().filter(this::hasCopy).toList();
         for (HostPort member : now.members()) {
             boolean mayServe = now.isPrimary(member) && !view.hasLeft(member);
@@ -62,6 +70,13 @@ public final class Recall {
                         .thenComparingLong(node -> hasNotRestarted(node) ? 0 : prepared(node))
                         .thenComparing(now::isPrimary))
                 .orElseThrow();
+        long away = now.members().stream().filter(this::isAway).count();
+        if (!hasNotRestarted(best)
+                && away > 0
+                && now.members().size() - away < ENOUGH_COPIES
+                && state.format() >= PartitionsSuspended.SINCE) {
+            return new Suspended(new Suspension(partition.gpid(), now.members()));
+        }
         Optional<HostPort> better = bestFormerMember().filter(node -> committed(node) > prepared(best));
         if (better.isPresent() && !hasNotRestarted(best)) {
             return ready(better.get(), List.of());
@@ -96,7 +111,10 @@ public final class Recall {
                 return isUndecided(node) ? new Undecided(node) : new Blocked(node);
             }
         }
-        return former.map(node -> ready(node, List.of())).orElseGet(() -> new Ready(partition.configuration()));
+        return former.map(node -> ready(node, List.of()))
+                .orElseGet(() -> members.isEmpty() || state.format() < PartitionsSuspended.SINCE
+                        ? new Ready(partition.configuration())
+                        : new Suspended(new Suspension(partition.gpid(), members)));
     }
 
     private Outcome ready(HostPort primary, List<HostPort> secondaries) {

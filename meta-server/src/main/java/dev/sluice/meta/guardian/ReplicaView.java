@@ -15,6 +15,8 @@ import java.util.Set;
  * @param handedOver from a primary that serves no more because it was asked to hand over: the sequence that it was asked
  *     with; else 0
  * @param compactedFor the trigger that its last finished manual compaction was asked with, 0 for none
+ * @param lastPreparedBallot under which the last mutation of its log was proposed; {@link Ballot#NONE} if that is not known
+ * @param wantsNewBallot from a primary that could not be created: it can be now, but only under a new ballot
  */
 public record ReplicaView(
         Ballot ballot,
@@ -25,7 +27,9 @@ public record ReplicaView(
         Set<HostPort> unreachable,
         long publishedLoadId,
         long handedOver,
-        long compactedFor) {
+        long compactedFor,
+        Ballot lastPreparedBallot,
+        boolean wantsNewBallot) {
     /** What a replica is by its own account. */
     public enum Role {
         INACTIVE,
@@ -43,7 +47,11 @@ public record ReplicaView(
 
     /** A replica that a node has when it registers. */
     public static ReplicaView onDisk(
-            Ballot ballot, long lastCommittedDecree, long lastPreparedDecree, boolean isFailed) {
+            Ballot ballot,
+            long lastCommittedDecree,
+            long lastPreparedDecree,
+            Ballot lastPreparedBallot,
+            boolean isFailed) {
         return new ReplicaView(
                 ballot,
                 isFailed ? Role.ERROR : Role.INACTIVE,
@@ -53,7 +61,9 @@ public record ReplicaView(
                 Set.of(),
                 0,
                 0,
-                0);
+                0,
+                lastPreparedBallot,
+                false);
     }
 
     boolean isFailed() {

@@ -48,6 +48,10 @@ final class DirectiveFactory {
         directive.setLearners(List.<WireAddress>of());
         directive.setApp(describe(app));
         directive.setMinReplicaCount(Math.min(minReplicaCount, app.maxReplicaCount()));
+        if (partition.waitsForElection() && app.isAvailable()) {
+            // Nobody has a role, and every copy is kept.
+            return Optional.of(directive);
+        }
         if (!app.isAvailable()) {
             // Its replicas are in no group, so each is told for itself.
             loads.findDirective(state, gpid).ifPresent(directive::setLoad);

@@ -7,6 +7,7 @@ import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.guardian.Arrivals;
 import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Election;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.Plan;
@@ -26,6 +27,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -160,6 +162,13 @@ public final class Keeper implements StateListener, ReportListener {
                 moves.pauses().onChange(after, load.appId(), loop.nowMs());
             } else if (record instanceof PartitionsConfigured configured) {
                 configured.configurations().forEach(next -> log(before, next));
+            } else if (record instanceof PartitionsSuspended suspended) {
+                suspended
+                        .suspensions()
+                        .forEach(each -> LOG.warn(
+                                "{}: suspended until a primary can be elected from {}; see 'ls -d'",
+                                each.gpid(),
+                                each.voters()));
             }
         }
         if (!due.isEmpty()) {
@@ -275,7 +284,9 @@ public final class Keeper implements StateListener, ReportListener {
     }
 
     private Decision<Plan> decide(MetaState state, List<Gpid> looked) {
-        List<MetaRecord> records = new ArrayList<>(Arrivals.settle(state, registry.view(state)));
+        ClusterView before = registry.view(state);
+        List<MetaRecord> records = new ArrayList<>(Arrivals.settle(state, before, registry.minReplicaCount()));
+        records.addAll(Election.resume(state, looked, before));
         MetaState settled = state.replay(records);
         if (!freeze.level(settled).repairs()) {
             return new Decision<>(Plan.nothing(nodesOf(registry.directives().learners())), records);

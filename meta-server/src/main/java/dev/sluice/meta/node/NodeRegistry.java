@@ -131,6 +131,11 @@ public final class NodeRegistry implements StateListener {
         return registered;
     }
 
+    /** The number of members that a write needs. */
+    int minReplicaCount() {
+        return options.minReplicaCount();
+    }
+
     /** What the nodes are told. */
     public NodeDirectives directives() {
         return directives;
@@ -293,6 +298,7 @@ public final class NodeRegistry implements StateListener {
                                 new Ballot(found.getBallot()),
                                 found.getLastCommittedDecree(),
                                 found.getLastPreparedDecree(),
+                                new Ballot(found.getLastPreparedBallot()),
                                 found.isFailed()));
             }
         }

@@ -212,7 +212,9 @@ final class NodeSession {
                 Set.copyOf(Wire.hostPorts(orEmpty(report.getUnreachable()))),
                 report.getPublishedLoadId(),
                 report.getHandedOver(),
-                report.getCompactedFor());
+                report.getCompactedFor(),
+                new Ballot(report.getLastPreparedBallot()),
+                report.isWantsNewBallot());
     }
 
     private static <T> Collection<T> orEmpty(@Nullable Collection<T> list) {

@@ -49,7 +49,7 @@ public final class Primaries implements StateListener, ReportListener {
     /** True unless the partition's primary is known not to serve yet; from any thread. */
     public boolean isServing(Partition partition) {
         Coming primary = coming.get(partition.gpid());
-        return primary == null || !primary.node.equals(partition.primary());
+        return !partition.waitsForElection() && (primary == null || !primary.node.equals(partition.primary()));
     }
 
     /** Done when all partitions of the app are served, it is gone, or after {@code waitMs}; from any thread. */
@@ -85,6 +85,8 @@ public final class Primaries implements StateListener, ReportListener {
             if (now == null || !isAvailable(after, gpid)) {
                 coming.remove(gpid);
             } else if (!isAvailable(before, gpid)
+                    || now.waitsForElection()
+                    || before.requirePartition(gpid).waitsForElection()
                     || !Objects.equals(before.requirePartition(gpid).primary(), now.primary())) {
                 expect(now);
             }

@@ -7,6 +7,7 @@ import dev.sluice.meta.state.LoadRecord;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -20,6 +21,8 @@ final class TouchedPartitions {
         for (MetaRecord record : records) {
             if (record instanceof PartitionsConfigured configured) {
                 configured.configurations().stream().map(Configuration::gpid).forEach(touched::add);
+            } else if (record instanceof PartitionsSuspended suspended) {
+                suspended.suspensions().forEach(suspension -> touched.add(suspension.gpid()));
             } else if (record instanceof AppRecord app) {
                 before.partitionsOf(app.appId()).forEach(partition -> touched.add(partition.gpid()));
                 after.partitionsOf(app.appId()).forEach(partition -> touched.add(partition.gpid()));

@@ -97,7 +97,10 @@ public final class Survey implements ReportListener {
     private static NodeDisk diskOf(HostPort node, NodeHello hello) {
         List<Replica> replicas = new ArrayList<>();
         if (hello.getReplicas() != null) {
-            hello.getReplicas().forEach(found -> replicas.add(replicaOf(found)));
+            // A replica that cannot be opened says nothing about its app or its data.
+            hello.getReplicas().stream()
+                    .filter(found -> !found.isFailed() || found.isSetApp())
+                    .forEach(found -> replicas.add(replicaOf(found)));
         }
         return new NodeDisk(
                 node, hello.getClusterId() == null ? "" : hello.getClusterId(), hello.getFormatVersion(), replicas);

@@ -1,5 +1,8 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -11,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  * One partition: its configuration, and who left it lately.
  *
  * @param lastDrops the newest last, at most {@link #LAST_DROPS_MAX}; no member is among them
+ * @param voters while the partition is suspended, the members of its last configuration that accepted writes; otherwise empty
  */
-public record Partition(Configuration configuration, List<Drop> lastDrops) {
+public record Partition(
+        Configuration configuration,
+        List<Drop> lastDrops,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<HostPort> voters) {
     static final int LAST_DROPS_MAX = 6;
 
     /**
@@ -24,10 +33,11 @@ public record Partition(Configuration configuration, List<Drop> lastDrops) {
 
     public Partition {
         lastDrops = List.copyOf(lastDrops);
+        voters = List.copyOf(voters);
     }
 
     static Partition unconfigured(Gpid gpid) {
-        return new Partition(new Configuration(gpid, Ballot.NONE, null, List.of()), List.of());
+        return new Partition(new Configuration(gpid, Ballot.NONE, null, List.of()), List.of(), List.of());
     }
 
     public Gpid gpid() {
@@ -51,6 +61,15 @@ public record Partition(Configuration configuration, List<Drop> lastDrops) {
         return configuration.primary() == null;
     }
 
+    /** True while it is suspended: no member serves until a primary is elected from the voters. */
+    public boolean waitsForElection() {
+        return !voters.isEmpty();
+    }
+
+    Partition suspendedFor(List<HostPort> awaitedVoters) {
+        return new Partition(configuration, lastDrops, awaitedVoters).withNextBallot();
+    }
+
     Partition configuredAs(Configuration next, long atMs) {
         if (next.ballot().compareTo(ballot()) <= 0) {
             throw new IllegalArgumentException(
@@ -67,10 +86,10 @@ public record Partition(Configuration configuration, List<Drop> lastDrops) {
                 drops.add(new Drop(member, atMs));
             }
         }
-        return new Partition(next, drops.subList(Math.max(0, drops.size() - LAST_DROPS_MAX), drops.size()));
+        return new Partition(next, drops.subList(Math.max(0, drops.size() - LAST_DROPS_MAX), drops.size()), List.of());
     }
 
     Partition withNextBallot() {
-        return new Partition(new Configuration(gpid(), ballot().next(), primary(), secondaries()), lastDrops);
+        return new Partition(new Configuration(gpid(), ballot().next(), primary(), secondaries()), lastDrops, voters);
     }
 }

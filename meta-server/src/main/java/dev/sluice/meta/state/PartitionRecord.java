@@ -1,6 +1,8 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
 import java.util.List;
 
 /** What concerns the configurations of partitions. */
@@ -24,6 +26,38 @@ public sealed interface PartitionRecord extends MetaRecord {
                 next = next.withPartition(before.configuredAs(configuration, atMs));
             }
             return next;
+        }
+    }
+
+    /** All members of these partitions have stopped. Each gets a new ballot, and serves nothing until its next configuration. */
+    @JsonTypeName("partitions_suspended")
+    record PartitionsSuspended(List<Suspension> suspensions) implements PartitionRecord {
+        public static final int SINCE = 7;
+
+        /** A partition, and the servers whose copies decide its election. */
+        public record Suspension(Gpid gpid, List<HostPort> voters) {
+            public Suspension {
+                voters = List.copyOf(voters);
+            }
+        }
+
+        public PartitionsSuspended {
+            suspensions = List.copyOf(suspensions);
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            MetaState next = state;
+            for (Suspension suspension : suspensions) {
+                next = next.withPartition(
+                        next.requirePartition(suspension.gpid()).suspendedFor(suspension.voters()));
+            }
+            return next;
+        }
+
+        @Override
+        public int since() {
+            return SINCE;
         }
     }
 }

@@ -36,14 +36,25 @@ final class FakeCare implements PartitionCare {
     }
 
     void replica(HostPort node, Gpid gpid, long ballot, long committed, long prepared) {
-        replica(node, gpid, ReplicaView.onDisk(new Ballot(ballot), committed, prepared, false));
+        replica(node, gpid, ReplicaView.onDisk(new Ballot(ballot), committed, prepared, Ballot.NONE, false));
     }
 
     void compacted(HostPort node, Gpid gpid, long trigger) {
         replica(
                 node,
                 gpid,
-                new ReplicaView(new Ballot(1), ReplicaView.Role.SECONDARY, 1, 1, Map.of(), Set.of(), 0, 0, trigger));
+                new ReplicaView(
+                        new Ballot(1),
+                        ReplicaView.Role.SECONDARY,
+                        1,
+                        1,
+                        Map.of(),
+                        Set.of(),
+                        0,
+                        0,
+                        trigger,
+                        Ballot.NONE,
+                        false));
     }
 
     private void replica(HostPort node, Gpid gpid, ReplicaView replica) {

@@ -85,7 +85,7 @@ class ArrivalsTest {
     }
 
     private static MetaState settle(MetaState state, Clusters cluster) {
-        List<MetaRecord> records = Arrivals.settle(state, cluster.view());
+        List<MetaRecord> records = Arrivals.settle(state, cluster.view(), 2);
         return state.replay(records);
     }
 

@@ -59,11 +59,37 @@ final class Clusters {
     }
 
     Clusters replica(int number, ReplicaView.Role role, long ballot, long prepared) {
-        return replica(number, new ReplicaView(new Ballot(ballot), role, 0, prepared, Map.of(), Set.of(), 0, 0, 0));
+        return replica(
+                number,
+                new ReplicaView(
+                        new Ballot(ballot), role, 0, prepared, Map.of(), Set.of(), 0, 0, 0, Ballot.NONE, false));
     }
 
     Clusters onDisk(int number, long committed, long prepared) {
-        return replica(number, ReplicaView.onDisk(new Ballot(1), committed, prepared, false));
+        return replica(number, ReplicaView.onDisk(new Ballot(1), committed, prepared, Ballot.NONE, false));
+    }
+
+    /** An inactive replica that has heard of one ballot, and whose last mutation is of another. */
+    Clusters log(int number, long heard, long lastBallot, long prepared) {
+        return replica(number, ReplicaView.onDisk(new Ballot(heard), 0, prepared, new Ballot(lastBallot), false));
+    }
+
+    /** A primary that could not be created, and can be now. */
+    Clusters wantsNewBallot(int number, long ballot) {
+        return replica(
+                number,
+                new ReplicaView(
+                        new Ballot(ballot),
+                        ReplicaView.Role.ERROR,
+                        0,
+                        0,
+                        Map.of(),
+                        Set.of(),
+                        0,
+                        0,
+                        0,
+                        Ballot.NONE,
+                        true));
     }
 
     Clusters primary(int number, long ballot, Set<HostPort> caughtUp, Set<HostPort> unreachable) {
@@ -71,7 +97,18 @@ final class Clusters {
         caughtUp.forEach(node -> signed.put(node, 0L));
         return replica(
                 number,
-                new ReplicaView(new Ballot(ballot), ReplicaView.Role.PRIMARY, 0, 9, signed, unreachable, 0, 0, 0));
+                new ReplicaView(
+                        new Ballot(ballot),
+                        ReplicaView.Role.PRIMARY,
+                        0,
+                        9,
+                        signed,
+                        unreachable,
+                        0,
+                        0,
+                        0,
+                        Ballot.NONE,
+                        false));
     }
 
     private Clusters replica(int number, ReplicaView view) {

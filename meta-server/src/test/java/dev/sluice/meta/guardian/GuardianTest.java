@@ -272,4 +272,18 @@ class GuardianTest {
         assertThat(plan.configurations()).hasSize(1);
         return plan.configurations().get(0);
     }
+
+    @Test
+    void aRefusedPrimaryGetsANewBallotOnceItCanBeCreated() {
+        MetaState state = Clusters.configured(1, 1, 2);
+        Clusters cluster = new Clusters()
+                .live(1, 2)
+                .replica(2, ReplicaView.Role.ERROR, 1, 0)
+                .wantsNewBallot(1, 1);
+
+        Plan plan = new Guardian(0, Admission.ANY).plan(state, List.of(P), cluster.view(), Wishes.NONE);
+
+        assertThat(plan.configurations())
+                .containsExactly(state.requirePartition(P).configuration().next(n(1), List.of(n(2))));
+    }
 }

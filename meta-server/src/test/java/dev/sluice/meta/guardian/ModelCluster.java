@@ -136,7 +136,7 @@ public final class ModelCluster {
     /** One turn; returns how many records came of it. */
     public int turn() {
         wallMs += TURN_MS;
-        List<MetaRecord> settled = Arrivals.settle(state, view());
+        List<MetaRecord> settled = Arrivals.settle(state, view(), 2);
         apply(settled);
         nodes.forEach((address, node) -> {
             boolean registered = state.findNode(address).isPresent();
@@ -261,7 +261,17 @@ public final class ModelCluster {
                     .forEach(learner -> caughtUp.put(learner, 0L));
         }
         return new ReplicaView(
-                ballot, role, prepared, prepared, caughtUp, unreachable, 0, node.handedOver.getOrDefault(gpid, 0L), 0);
+                ballot,
+                role,
+                prepared,
+                prepared,
+                caughtUp,
+                unreachable,
+                0,
+                node.handedOver.getOrDefault(gpid, 0L),
+                0,
+                Ballot.NONE,
+                false);
     }
 
     private ReplicaView.Role role(HostPort address, Node node, Gpid gpid, @Nullable Configuration configuration) {

@@ -26,7 +26,7 @@ class RecallTest {
                 .node(3, Standing.SILENT);
         cluster.onDisk(2, 5, 5);
 
-        state = state.replay(Arrivals.settle(state, cluster.view()));
+        state = state.replay(Arrivals.settle(state, cluster.view(), 2));
 
         assertThat(state.requirePartition(P).configuration().members()).containsExactly(n(2), n(3));
         assertThat(state.nodes()).extracting(Node::address).containsExactly(n(1), n(2));

@@ -124,7 +124,9 @@ class JournalEntryTest {
                             0,
                             false,
                             "",
-                            7000)));
+                            7000)),
+            new PartitionRecord.PartitionsSuspended(
+                    List.of(new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2)))));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -180,7 +182,10 @@ class JournalEntryTest {
                                     : ofTheSecond.contains(name) ? 2 : ofTheFifth.contains(name) ? 5 : 3;
             assertThat(new JournalEntry(1, 1, List.of(record)).format())
                     .as(record.toString())
-                    .isEqualTo(record.toString().contains("fullEveryMs=7000") ? 7 : first);
+                    .isEqualTo(
+                            record.toString().contains("fullEveryMs=7000") || name.equals("PartitionsSuspended")
+                                    ? 7
+                                    : first);
         }
     }
 

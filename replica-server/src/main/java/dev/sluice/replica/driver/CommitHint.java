@@ -10,4 +10,9 @@ record CommitHint(long decree, long ballot, long timestampUs) {
     static CommitHint of(Mutation mutation) {
         return new CommitHint(mutation.decree(), mutation.ballot().number(), mutation.timestampUs());
     }
+
+    /** The engine has applied that decree, and the log no longer has the mutation. No real mutation has ballot 0. */
+    static CommitHint ofLostMutation(long decree) {
+        return new CommitHint(decree, 0, 0);
+    }
 }

@@ -61,9 +61,11 @@ final class DamagedReplicas {
     /** Opens again what is out because its node failed, if its disk is in order again and nobody else has the data. The others learn. */
     void mend() {
         for (Replica replica : table.open()) {
-            if (replica.waitsForItsNode() && mayReopen(replica.gpid(), replica.path())) {
+            PartitionDirective told = replica.told();
+            if (replica.hasDiverged() && told != null && !table.isChanging(replica.gpid())) {
+                takeOut(replica, told);
+            } else if (replica.waitsForItsNode() && mayReopen(replica.gpid(), replica.path())) {
                 LOG.info("{}: nobody else has its data, and its disk is in order: it is opened anew", replica.gpid());
-                PartitionDirective told = replica.told();
                 release(replica, told, true, () -> reopen(replica.gpid(), replica.path(), told));
             }
         }

@@ -91,11 +91,6 @@ final class EffectPerformer implements Effect.Handler {
     }
 
     @Override
-    public void dropLogAfter(Effect.DropLogAfter effect) {
-        log.dropAfter(effect.decree());
-    }
-
-    @Override
     public void commit(Effect.Commit effect) {
         long decree = effect.mutation().decree();
         applier.apply(effect.mutation(), () -> effect.tokens().forEach(token -> writes.committed(token, decree)));

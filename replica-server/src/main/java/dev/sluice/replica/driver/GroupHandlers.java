@@ -50,8 +50,8 @@ public final class GroupHandlers {
         handlers.on(
                 InternalRpcs.LEARN,
                 Access.SERVERS,
-                (caller, header, request, responder) ->
-                        with(replicas, request.getGpid(), responder, () -> Messages.ask(request), Replica::onLearn));
+                (caller, header, request, responder) -> with(
+                        replicas, request.getGpid(), responder, () -> Teacher.Request.of(request), Replica::onLearn));
         handlers.on(
                 InternalRpcs.GROUP_LOAD,
                 Access.SERVERS,

@@ -33,7 +33,7 @@ final class NewReplicas {
     private final Consumer<ReplicaReport> onReport;
     /**
      * What was said of primaries that could not be made. On that word the leader lets a secondary take over at any time, without waiting
-     * for a lease: so it holds for the whole ballot.
+     * for a lease: so it holds for the whole ballot. Once the cause is gone, the primary asks for a new ballot.
      */
     private final Map<Gpid, ReplicaReport> refusedPrimaries = new HashMap<>();
 
@@ -76,7 +76,7 @@ final class NewReplicas {
     void make(Gpid gpid, PartitionDirective directive, boolean learns) {
         ReplicaReport said = refusedPrimaries.get(gpid);
         if (said != null && directive.getBallot() <= said.getBallot()) {
-            onReport.accept(said);
+            onReport.accept(said.deepCopy().setWantsNewBallot(canBeMade(gpid, directive)));
             return;
         }
         refusedPrimaries.remove(gpid);
@@ -125,6 +125,13 @@ final class NewReplicas {
                 });
             }
         });
+    }
+
+    private boolean canBeMade(Gpid gpid, PartitionDirective directive) {
+        return refusal(table.findDamaged(gpid), directive, false) == null
+                && services.disks().usable().stream()
+                        .anyMatch(disk -> services.disks().refusal(disk.path()) == null
+                                && !leftAlone.containsKey(disk.path().resolve(gpid.toString())));
     }
 
     private @Nullable String refusal(@Nullable DamagedReplica damage, PartitionDirective directive, boolean learns) {

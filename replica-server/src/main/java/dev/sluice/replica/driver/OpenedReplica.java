@@ -20,8 +20,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param uncommitted what the log holds behind it
  * @param replayedBytes of the log; no flush has made them durable
+ * @param lineageBrokenAt the engine's decree, if the log has lost the mutations that led to it; otherwise -1
  */
-record OpenedReplica(Engine engine, MutationLog log, List<Mutation> uncommitted, long replayedBytes) {
+record OpenedReplica(
+        Engine engine, MutationLog log, List<Mutation> uncommitted, long replayedBytes, long lineageBrokenAt) {
     private static final Logger LOG = LoggerFactory.getLogger(OpenedReplica.class);
     private static final int READ_BYTES = 4 << 20;
 
@@ -49,13 +51,18 @@ record OpenedReplica(Engine engine, MutationLog log, List<Mutation> uncommitted,
                         log.firstDecree(),
                         log.lastDecree(),
                         found);
+                if (found > 0) {
+                    // Noted first: after the restart the log looks like that of an installed checkpoint.
+                    directory.writeCommitted(CommitHint.ofLostMutation(found));
+                }
                 log.restartAfter(found);
             }
+            CommitHint hint = directory.readCommitted();
             AtomicLong replayedBytes = new AtomicLong();
             List<Mutation> uncommitted = replay(
                     engine,
                     log,
-                    committed(gpid, directory.readCommitted(), log),
+                    committed(gpid, hint, log),
                     mutation -> replayedBytes.addAndGet(Flusher.bytesOf(mutation)));
             LOG.info(
                     "{}: opened at {}, replayed to {}, {} mutations behind it",
@@ -63,7 +70,12 @@ record OpenedReplica(Engine engine, MutationLog log, List<Mutation> uncommitted,
                     found,
                     engine.appliedDecree(),
                     uncommitted.size());
-            return new OpenedReplica(engine, log, uncommitted, replayedBytes.get());
+            return new OpenedReplica(
+                    engine,
+                    log,
+                    uncommitted,
+                    replayedBytes.get(),
+                    CommitHint.ofLostMutation(found).equals(hint) ? found : -1);
         } catch (RuntimeException | IOException e) {
             log.close();
             engine.close();

@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.learn.CheckpointFetch;
+import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.LearnAnswer;
 import dev.sluice.replica.replication.RoleName;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,8 @@ final class Pupil {
     private final Supplier<ReplicaView> view;
     private final LongSupplier stagedLoadId;
     private final Installer installer;
+    private final Lineage lineage;
+    private final Consumer<String> onDiverged;
     private volatile long newestLearnId;
 
     /** @param fetching where a checkpoint goes until it is complete */
@@ -47,7 +51,9 @@ final class Pupil {
             RoleHost replica,
             Supplier<ReplicaView> view,
             LongSupplier stagedLoadId,
-            Installer installer) {
+            Installer installer,
+            Lineage lineage,
+            Consumer<String> onDiverged) {
         this.services = services;
         this.gpid = gpid;
         this.loop = loop;
@@ -56,6 +62,8 @@ final class Pupil {
         this.view = view;
         this.stagedLoadId = stagedLoadId;
         this.installer = installer;
+        this.lineage = lineage;
+        this.onDiverged = onDiverged;
     }
 
     void ask(Effect.AskToLearn effect) {
@@ -67,6 +75,7 @@ final class Pupil {
             return;
         }
         LearnRequest request = Messages.request(gpid, effect.ask(), stagedLoadId.getAsLong());
+        describeHistory(request);
         CompletableFuture<LearnReply> answered = services.rpc()
                 .call(
                         effect.primary(),
@@ -76,9 +85,24 @@ final class Pupil {
         Replies.hear(answered, loop, (reply, lost) -> take(effect, reply, lost));
     }
 
+    /** Lets the primary compare histories. Rows whose history is not known are replaced by a checkpoint. */
+    private void describeHistory(LearnRequest request) {
+        try {
+            request.setLastCommittedBallot(lineage.ballotAt(request.getLastCommittedDecree()));
+            request.setNeedsCheckpoint(request.isNeedsCheckpoint() || lineage.isBroken());
+        } catch (LogException e) {
+            LOG.warn("{}: cannot read the log, and asks for a checkpoint", gpid, e);
+            request.setNeedsCheckpoint(true);
+        }
+    }
+
     private void take(Effect.AskToLearn effect, @Nullable LearnReply reply, @Nullable Throwable lost) {
         long learnId = effect.ask().learnId();
         if (isOver(learnId)) {
+            return;
+        }
+        if (reply != null && reply.isDiverged()) {
+            onDiverged.accept("its history differs from that of primary " + effect.primary() + ": " + reply.getHint());
             return;
         }
         if (reply == null || !Wire.error(reply.getErr()).isOk()) {

@@ -17,7 +17,6 @@ import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.History;
-import dev.sluice.replica.replication.LearnAsk;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleName;
@@ -54,6 +53,7 @@ public final class Replica implements Applier.Listener {
     private final ReplicaDirectory directory;
     private final MutationLog log;
     private final History history;
+    private final Lineage lineage;
     private final EngineSlot slot;
     private final ReplicaRecord record;
     private final Applier applier;
@@ -74,6 +74,7 @@ public final class Replica implements Applier.Listener {
     private final RoleKeeper keeper;
     private final RequestCounts requests;
     private volatile @Nullable PartitionDirective told;
+    private volatile boolean diverged;
 
     /**
      * To be called on the loop.
@@ -99,6 +100,7 @@ public final class Replica implements Applier.Listener {
         this.record = new ReplicaRecord(directory, identity, maintenance);
         this.history = new History(
                 services.settings().limits(), slot.appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
+        this.lineage = new Lineage(history, log, opened.lineageBrokenAt());
         this.keeper = new RoleKeeper(
                 gpid,
                 loop,
@@ -115,7 +117,7 @@ public final class Replica implements Applier.Listener {
         this.writes = new ClientWrites(loop, keeper);
         this.epochs = new PartitionEpochs(slot, history, writes, keeper, onEpoch);
         this.teacher = new Teacher(
-                services, gpid, loop, log, history, slot, directory.shelf(), troubles::engineDamage, keeper);
+                services, gpid, loop, log, history, lineage, slot, directory.shelf(), troubles::engineDamage, keeper);
         this.prepares = new Prepares(loop, applier, troubles, services.incarnation(), keeper);
         this.flusher = new Flusher(
                 services.settings(),
@@ -146,8 +148,17 @@ public final class Replica implements Applier.Listener {
                 this::reportChanged);
         Installer installer = new Installer(loop, directory, log, applier, flusher, swap, keeper, this::onInstalled);
         this.pupil = new Pupil(
-                services, gpid, loop, directory.fetching(), keeper, this::view, hooks::stagedLoadId, installer);
-        this.reporter = new Reporter(gpid, loop, history, log, slot, record, hooks, upkeep, keeper, onReport);
+                services,
+                gpid,
+                loop,
+                directory.fetching(),
+                keeper,
+                this::view,
+                this::applicableLoadId,
+                installer,
+                lineage,
+                this::onDiverged);
+        this.reporter = new Reporter(gpid, loop, history, lineage, slot, record, hooks, upkeep, keeper, onReport);
         this.performer = new EffectPerformer(
                 services,
                 gpid,
@@ -325,8 +336,31 @@ public final class Replica implements Applier.Listener {
         prepares.onPrepare(prepare, responder);
     }
 
-    void onLearn(LearnAsk ask, Responder<LearnReply> responder) {
-        teacher.onAsked(ask, responder);
+    void onLearn(Teacher.Request request, Responder<LearnReply> responder) {
+        teacher.onAsked(request, responder);
+    }
+
+    /**
+     * The load whose publish this replica can take from a log, 0 for none. After a restart a rollback is no longer staged, but it needs no
+     * files. A corrupt primary can teach only from its log.
+     */
+    private long applicableLoadId() {
+        return history.findUncommittedPublish()
+                .filter(publish -> !slot.isVacant() && hooks.isStaged(publish))
+                .map(Publish::loadId)
+                .orElseGet(hooks::stagedLoadId);
+    }
+
+    /** The primary has another history. Like a corrupt replica, this one is moved aside and learns from a checkpoint. */
+    private void onDiverged(String message) {
+        LOG.error("{}: {}; its data is moved aside, and it learns from a checkpoint", gpid, message);
+        services.corruptions().onFound(gpid);
+        diverged = true;
+    }
+
+    /** True if it is a learner whose history contradicts its primary's; any thread. */
+    boolean hasDiverged() {
+        return diverged && view().role() == RoleName.LEARNER;
     }
 
     GroupLoads groupLoads() {
@@ -474,6 +508,7 @@ public final class Replica implements Applier.Listener {
     }
 
     private void onMember() {
+        diverged = false;
         pupil.onMember();
         if (keeper.role().name() == RoleName.SECONDARY && !isDamaged()) {
             services.corruptions().onIntact(gpid);
@@ -482,6 +517,7 @@ public final class Replica implements Applier.Listener {
 
     private void onInstalled(Engine installed) {
         troubles.onInstalled();
+        lineage.onInstalled();
         engineCare.onFlushed();
         prepares.refuse();
         record.forgetHint();

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
+    private static final int ELECTIONS_SINCE = 7;
     private static final int OPEN_AT_ONCE = 3;
     private static final long CLOSE_SECONDS_MAX = 60;
 
@@ -176,7 +178,25 @@ public final class Replicas {
         }
     }
 
-    /** What to say of the disk when registering. */
+    /**
+     * What to say of the disk when registering: also the replicas that cannot be opened, so that an election can tell a damaged copy from
+     * none. A leader of an older format would prefer those to a member that is away, and does not hear of them.
+     */
+    public CompletableFuture<List<ReplicaOnDisk>> inventory() {
+        if (services.format().getAsInt() < ELECTIONS_SINCE) {
+            return onDisk();
+        }
+        return onDisk().thenApplyAsync(
+                        open -> Stream.concat(
+                                        open.stream(),
+                                        table.damaged().keySet().stream()
+                                                .map(gpid ->
+                                                        new ReplicaOnDisk(Wire.gpid(gpid), 0, 0, 0, 0).setFailed(true)))
+                                .toList(),
+                        control::execute);
+    }
+
+    /** Describes the replicas that are open. */
     public CompletableFuture<List<ReplicaOnDisk>> onDisk() {
         return gather(replica -> replica.reporter().onDisk());
     }
@@ -226,7 +246,7 @@ public final class Replicas {
             } else {
                 givenUpReplicas.giveUp(replica, directive);
             }
-        } else if (replica != null && replica.isDamaged() && isLearner(directive)) {
+        } else if (replica != null && (replica.isDamaged() || replica.hasDiverged()) && isLearner(directive)) {
             damagedReplicas.takeOut(replica, directive);
         } else if (replica != null) {
             replica.loop().execute(() -> replica.onDirective(directive));

@@ -5,8 +5,6 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.log.LogException;
-import dev.sluice.replica.log.MutationLog;
-import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
@@ -23,7 +21,7 @@ final class Reporter {
     private final Gpid gpid;
     private final EventLoop loop;
     private final History history;
-    private final MutationLog log;
+    private final Lineage lineage;
     private final EngineSlot slot;
     private final ReplicaRecord record;
     private final LoadHooks loads;
@@ -36,7 +34,7 @@ final class Reporter {
             Gpid gpid,
             EventLoop loop,
             History history,
-            MutationLog log,
+            Lineage lineage,
             EngineSlot slot,
             ReplicaRecord record,
             LoadHooks loads,
@@ -46,7 +44,7 @@ final class Reporter {
         this.gpid = gpid;
         this.loop = loop;
         this.history = history;
-        this.log = log;
+        this.lineage = lineage;
         this.slot = slot;
         this.record = record;
         this.loads = loads;
@@ -87,6 +85,9 @@ final class Reporter {
         if (slot.isVacant() && status.role() == RoleName.PRIMARY) {
             report.setServing(false);
         }
+        if (status.role() == RoleName.INACTIVE || status.role() == RoleName.ERROR) {
+            report.setLastPreparedBallot(lastPreparedBallot());
+        }
         report.setSave(upkeep.save().report());
         return report;
     }
@@ -118,15 +119,11 @@ final class Reporter {
 
     /** 0 if the log ends before what the engine has, or cannot be read. */
     private long lastPreparedBallot() {
-        long prepared = history.prepared();
-        Mutation last = history.find(prepared);
-        if (last == null && log.firstDecree() <= prepared && prepared <= log.lastDecree()) {
-            try {
-                last = log.read(prepared, 1).get(0);
-            } catch (LogException e) {
-                LOG.warn("{}: cannot read the end of the log", gpid, e);
-            }
+        try {
+            return lineage.ballotAt(history.prepared());
+        } catch (LogException e) {
+            LOG.warn("{}: cannot read the end of the log", gpid, e);
+            return Lineage.UNKNOWN;
         }
-        return last == null ? 0 : last.ballot().number();
     }
 }

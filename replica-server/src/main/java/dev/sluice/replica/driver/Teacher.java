@@ -12,12 +12,16 @@ import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.LearnAsk;
+import dev.sluice.replica.replication.Role;
 import dev.sluice.wire.internal.LearnReply;
+import dev.sluice.wire.internal.LearnRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +38,7 @@ final class Teacher {
     private final EventLoop loop;
     private final MutationLog log;
     private final History history;
+    private final Lineage lineage;
     private final EngineSlot slot;
     private final Path shelf;
     private final Supplier<String> engineDamage;
@@ -45,6 +50,17 @@ final class Teacher {
 
     private long lastToken;
 
+    /** @param lastCommittedBallot of the learner's last committed mutation; empty from releases that do not send it */
+    record Request(LearnAsk ask, OptionalLong lastCommittedBallot) {
+        static Request of(LearnRequest request) {
+            return new Request(
+                    Messages.ask(request),
+                    request.isSetLastCommittedBallot()
+                            ? OptionalLong.of(request.getLastCommittedBallot())
+                            : OptionalLong.empty());
+        }
+    }
+
     private record Reading(long fromDecree, long atMs) {}
 
     Teacher(
@@ -53,6 +69,7 @@ final class Teacher {
             EventLoop loop,
             MutationLog log,
             History history,
+            Lineage lineage,
             EngineSlot slot,
             Path shelf,
             Supplier<String> engineDamage,
@@ -62,15 +79,24 @@ final class Teacher {
         this.loop = loop;
         this.log = log;
         this.history = history;
+        this.lineage = lineage;
         this.slot = slot;
         this.shelf = shelf;
         this.engineDamage = engineDamage;
         this.replica = replica;
     }
 
-    void onAsked(LearnAsk ask, Responder<LearnReply> responder) {
+    void onAsked(Request request, Responder<LearnReply> responder) {
         if (replica.isClosed()) {
             responder.reply(Messages.refusal(ErrorCode.ERR_INVALID_STATE, "closed"));
+            return;
+        }
+        LearnAsk ask = request.ask();
+        Optional<String> divergence = findDivergence(request);
+        if (divergence.isPresent()) {
+            LOG.warn("{}: {} has diverged: {}", gpid, ask.learner(), divergence.get());
+            responder.reply(Messages.refusal(ErrorCode.ERR_INCONSISTENT_STATE, divergence.get())
+                    .setDiverged(true));
             return;
         }
         long token = ++lastToken;
@@ -80,6 +106,35 @@ final class Teacher {
         } catch (RuntimeException | Error e) {
             unanswered.remove(token); // who called answers
             throw e;
+        }
+    }
+
+    /** Says how the learner's committed mutations contradict this primary's, if they do. */
+    private Optional<String> findDivergence(Request request) {
+        LearnAsk ask = request.ask();
+        Role role = replica.role();
+        // Only a primary that has committed all that it took over knows the whole history.
+        if (request.lastCommittedBallot().isEmpty()
+                || ask.needsCheckpoint()
+                || !role.status().serving()
+                || !role.configuration().ballot().equals(ask.ballot())) {
+            return Optional.empty();
+        }
+        long decree = ask.lastCommitted();
+        if (decree > history.committed()) {
+            return Optional.of("it has committed decree " + decree + ", and the primary only " + history.committed());
+        }
+        long theirs = request.lastCommittedBallot().getAsLong();
+        try {
+            long ours = lineage.ballotAt(decree);
+            return theirs == ours || theirs == Lineage.UNKNOWN || ours == Lineage.UNKNOWN
+                    ? Optional.empty()
+                    : Optional.of(
+                            "its decree " + decree + " is of ballot " + theirs + ", the primary's of ballot " + ours);
+        } catch (LogException e) {
+            // The lesson needs the same segment, and reports the damage.
+            LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, ask.learner(), e);
+            return Optional.empty();
         }
     }
 

@@ -71,14 +71,17 @@ final class SegmentFormat {
             throw new BadHeaderException("magic number %x, expected %x".formatted(magic, MAGIC));
         }
         int version = bytes.getInt(start + 8);
-        if (version > FORMAT_VERSION) {
-            // Before the checksum: what is behind the version number is the newer format's business.
+        byte[] checked = new byte[HEADER_BYTES - 4];
+        bytes.get(start, checked);
+        ByteBuffer.wrap(checked).putInt(8, FORMAT_VERSION);
+        boolean isChecksumOfThisFormat = crc(checked, 0, checked.length) == bytes.getInt(start + HEADER_BYTES - 4);
+        boolean isFlippedBit = isChecksumOfThisFormat && Integer.bitCount(version ^ FORMAT_VERSION) == 1;
+        if (version > FORMAT_VERSION && !isFlippedBit) {
+            // Before the checksum, because a newer format may have another header.
             NewerFormatException newer = new NewerFormatException(segment + ": log format", version, FORMAT_VERSION);
             throw new LogException(String.valueOf(newer.getMessage()), newer);
         }
-        byte[] checked = new byte[HEADER_BYTES - 4];
-        bytes.get(start, checked);
-        if (crc(checked, 0, checked.length) != bytes.getInt(start + HEADER_BYTES - 4)) {
+        if (version != FORMAT_VERSION || !isChecksumOfThisFormat) {
             throw new BadHeaderException("header with a wrong checksum");
         }
         return new Header(

@@ -18,14 +18,6 @@ public sealed interface Effect {
         }
     }
 
-    /** Drops what the log holds behind the decree. */
-    record DropLogAfter(long decree) implements Effect {
-        @Override
-        public void performOn(Handler handler) {
-            handler.dropLogAfter(this);
-        }
-    }
-
     /** Applies a mutation to the engine, then answers these clients with its decree. */
     record Commit(Mutation mutation, List<Long> tokens) implements Effect {
         public Commit {
@@ -143,8 +135,6 @@ public sealed interface Effect {
     /** The driver's side: one method for each effect. */
     interface Handler {
         void append(Append effect);
-
-        void dropLogAfter(DropLogAfter effect);
 
         void commit(Commit effect);
 

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -110,6 +111,15 @@ public final class History {
                         mutation -> mutation.change() instanceof Change.Publish publish && publish.loadId() != loadId);
     }
 
+    /** The first publish that is prepared and not committed. */
+    public Optional<Change.Publish> findUncommittedPublish() {
+        return tail.tailMap(committed, false).values().stream()
+                .map(Mutation::change)
+                .filter(Change.Publish.class::isInstance)
+                .map(Change.Publish.class::cast)
+                .findFirst();
+    }
+
     /** Mutations in memory from a decree on, about that many bytes, at least one if there is one. */
     List<Mutation> slice(long fromDecree, long bytesMax) {
         List<Mutation> slice = new ArrayList<>();
@@ -157,16 +167,6 @@ public final class History {
             written = Math.min(written, later.firstDecree() - 1);
         }
         written = Math.min(written, prepared);
-    }
-
-    /** Forgets what is not committed; null if there is nothing. */
-    @Nullable
-    Effect dropUncommitted() {
-        if (prepared == committed) {
-            return null;
-        }
-        dropTail(committed);
-        return new Effect.DropLogAfter(committed);
     }
 
     /** Commits up to a decree that is prepared. */

@@ -37,14 +37,11 @@ final class Learner implements Role {
     }
 
     static Step begin(Local local, Configuration wanted, boolean needsCheckpoint, long nowMs, String why) {
-        // What this replica prepared and never committed may be other than what the group has: it learns that part
-        // anew.
-        Effect dropped = local.history().dropUncommitted();
+        // The uncommitted tail stays until the primary's mutations replace it: it may hold acknowledged writes, and a
+        // later election
+        // may need them.
         Learner learner = new Learner(local, wanted, new Following(local), needsCheckpoint);
         List<Effect> effects = new ArrayList<>();
-        if (dropped != null) {
-            effects.add(dropped);
-        }
         effects.add(new Effect.Report());
         effects.add(learner.ask(nowMs));
         return new Step(learner, effects, why);

@@ -280,6 +280,25 @@ class FailingDisksTest {
         assertThat(node.putAtomically(P, key("k"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
     }
 
+    @Test
+    void aPrimaryThatFullDisksRefusedAsksForANewBallotOnceThereIsRoom() throws IOException {
+        nearlyFill(DISK1.path());
+        nearlyFill(DISK2.path());
+        node.tell(P, 1, SELF, List.of(OTHER));
+        node.tell(P, 1, SELF, List.of(OTHER));
+        assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.ERROR);
+        assertThat(node.report(P).isWantsNewBallot()).isFalse();
+
+        node.files.delete(DISK1.path().resolve("filler"));
+        node.keepHouse();
+        node.tell(P, 1, SELF, List.of(OTHER));
+        assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.ERROR);
+        assertThat(node.report(P).isWantsNewBallot()).isTrue();
+
+        node.tell(P, 2, SELF, List.of(OTHER));
+        assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.PRIMARY);
+    }
+
     /** By {@code reject_write_when_disk_insufficient = false}. */
     @Test
     void writesGoOnWhenTheDiskIsNearlyFullIfTheOperatorWantsThat() throws IOException {

@@ -133,12 +133,6 @@ final class SimulatedReplica implements Effect.Handler {
     }
 
     @Override
-    public void dropLogAfter(Effect.DropLogAfter effect) {
-        log.tailMap(effect.decree(), false).clear();
-        enqueue(() -> disk.tailMap(effect.decree(), false).clear(), () -> {});
-    }
-
-    @Override
     public void commit(Effect.Commit effect) {
         Mutation mutation = effect.mutation();
         long decree = mutation.decree();
