@@ -41,6 +41,11 @@ public final class OpenFiles {
         return new OpenFiles(Long.MAX_VALUE, () -> 0);
     }
 
+    /** True if the failure says that no file descriptor was left, which tells nothing about the file. */
+    public static boolean isExhaustion(Exception failure) {
+        return String.valueOf(failure.getMessage()).contains("Too many open files");
+    }
+
     /** For RocksDB's option {@code max_open_files} of each replica; -1: no limit. */
     public int engineFilesMax() {
         return limit == Long.MAX_VALUE ? -1 : Math.toIntExact(tables() + ENGINE_RESERVE);

@@ -4,6 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.OpenFiles;
 import dev.sluice.replica.driver.NodeScrubs.State;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
@@ -220,10 +221,11 @@ final class Scrub {
         LOG.warn("{}: the scrub failed", gpid, failure);
         notBeforeMs = loop.nowMs() + DELAY_MS;
         String message = String.valueOf(failure.getMessage());
-        boolean isCorrupt = failure instanceof LogException
-                || (failure instanceof EngineException e && e.kind() == EngineException.Kind.DAMAGE);
+        boolean isLogCorrupt = failure instanceof LogException && !OpenFiles.isExhaustion(failure);
+        boolean isCorrupt =
+                isLogCorrupt || (failure instanceof EngineException e && e.kind() == EngineException.Kind.DAMAGE);
         end(isCorrupt ? State.CORRUPT : State.FAILED, message);
-        if (failure instanceof LogException) {
+        if (isLogCorrupt) {
             troubles.onLogDamage(message);
         }
     }

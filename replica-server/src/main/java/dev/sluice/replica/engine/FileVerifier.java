@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.disk.OpenFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -73,9 +74,8 @@ final class FileVerifier {
                 return;
             }
             // A flipped bit in a footer may also read as an unsupported format or an invalid argument.
-            boolean lacksDescriptors = String.valueOf(e.getMessage()).contains("Too many open files");
             throw new EngineException(
-                    lacksDescriptors ? EngineException.Kind.OTHER : EngineException.Kind.DAMAGE,
+                    OpenFiles.isExhaustion(e) ? EngineException.Kind.OTHER : EngineException.Kind.DAMAGE,
                     file + " fails verification: " + e.getMessage(),
                     e);
         }

@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.file.testing.CrashableFileSystem.Operation;
 import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.replica.driver.NodeScrubs.State;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.wire.internal.ReplicaRole;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -124,6 +126,20 @@ class ScrubTest {
 
         assertThat(scrub()).isEqualTo(State.CORRUPT);
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.ERROR);
+    }
+
+    @Test
+    void aLackOfFileDescriptorsIsNotCorruptionOfTheLog() {
+        node.tell(P, 2, OTHER, List.of(SELF));
+        node.files.setFault((operation, path) -> {
+            if (operation == Operation.OPEN && path.startsWith(REPLICA.resolve("log"))) {
+                throw new FileSystemException(path.toString(), null, "Too many open files");
+            }
+        });
+
+        assertThat(scrub()).isEqualTo(State.FAILED);
+        assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.SECONDARY);
+        assertThat(node.replicas.corruptions().found()).isZero();
     }
 
     @Test

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -61,6 +62,29 @@ class FileVerifierTest {
         engine.compact(Engine.ANY_LEVEL, true);
         await().until(() -> before.stream().anyMatch(file -> !Files.exists(file.path())));
         before.forEach(file -> engine.verify(file.path()));
+    }
+
+    @Test
+    void healthyFilesPassWhileFlushesCompactionsAndNewManifestsReplaceThem() throws IOException {
+        Path firstManifest = largest("MANIFEST");
+        CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 60; i++) {
+                // The MANIFEST holds the first and last key of each file, so its records span blocks and it fills
+                // quickly.
+                byte[] key = new byte[20_000];
+                key[2] = (byte) (i % 2);
+                engine.apply(engine.appliedDecree() + 1, List.of(new RowChange(key, new byte[12])));
+                engine.flush();
+            }
+        });
+        try {
+            do {
+                verifyAll();
+            } while (!writing.isDone());
+        } finally {
+            writing.join();
+        }
+        await().until(() -> !Files.exists(firstManifest));
     }
 
     @ParameterizedTest
