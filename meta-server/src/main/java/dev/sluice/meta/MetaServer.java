@@ -87,6 +87,7 @@ public final class MetaServer implements AutoCloseable {
     private @Nullable NettyRpcServer rpc;
     private @Nullable NettyRpcClient rpcClient;
     private @Nullable RatisJournal journal;
+    private @Nullable JournalRepair repair;
     private @Nullable Entry entry;
     private @Nullable MetaLeader leader;
     private @Nullable MetaWiring wiring;
@@ -132,10 +133,8 @@ public final class MetaServer implements AutoCloseable {
         RatisOptions raftOptions = raftOptions(config, self, servers, tls, access);
         Supplier<ServerIdentity> greeting =
                 () -> new ServerIdentity(state().clusterId(), self, startedMs, state().format());
-        JournalRepair.run(
-                raftOptions,
-                images,
-                () -> new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections()));
+        JournalRepair repairing = new JournalRepair(raftOptions, images);
+        repair = repairing;
         RatisJournal raft = new RatisJournal(raftOptions, images);
         journal = raft;
         List<HostPort> successors = raft.members().replacedBy();
@@ -186,7 +185,7 @@ public final class MetaServer implements AutoCloseable {
         Entry entering = new Entry(self, servers, raft.members(), others, owner::start, this::onFatal);
         entry = entering;
         MemberCommands.register(
-                remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, owner::state);
+                remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, repairing, owner::state);
         MetaMeters.register(metrics, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
         metrics.gauge(
                 "damaged_checkpoints",
@@ -230,7 +229,7 @@ public final class MetaServer implements AutoCloseable {
                         metrics::ofTaskCode,
                         tls,
                         guard));
-        entering.start();
+        repairing.start(others, entering::start, this::onFatal);
         watch.start();
         Openness.warn(self, tls, access);
         LOG.info("Meta server on {}, of {}, journal in {}", self, servers, config.get(MetaOptions.DATA_DIR));
@@ -325,6 +324,9 @@ public final class MetaServer implements AutoCloseable {
     private void close(@Nullable Throwable cause) {
         if (!closing.compareAndSet(false, true)) {
             return;
+        }
+        if (repair != null) {
+            repair.close();
         }
         if (entry != null) {
             entry.close();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.common.HostPort;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -34,6 +35,15 @@ final class GroupId {
                 Files.exists(file)
                         ? UUID.fromString(Files.readString(file, UTF_8).strip())
                         : FIRST);
+    }
+
+    /** For a server that runs with its journal closed: a corrupt file counts as none. {@link JournalCheck} reports it. */
+    static RaftGroupId ofUnchecked(Path directory) throws IOException {
+        try {
+            return of(directory);
+        } catch (IllegalArgumentException | CharacterCodingException e) {
+            return RaftGroupId.valueOf(FIRST);
+        }
     }
 
     static void note(Path directory, String group) throws IOException {

@@ -1,12 +1,15 @@
 package dev.sluice.meta.journal;
 
+import dev.sluice.common.HostPort;
 import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -25,6 +29,7 @@ import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.SizeInBytes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks for damage in a journal before Ratis opens it. Ratis would fail on every start, or would skip the damage and then vote as if
@@ -33,30 +38,61 @@ import org.apache.ratis.util.SizeInBytes;
 public final class JournalCheck {
     private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf("8MB");
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_([0-9]+)|([0-9]+)-([0-9]+))");
-    private static final int SEGMENT_HEADER_BYTES = 8;
+    private static final byte[] SEGMENT_HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
 
     private final RatisOptions options;
     private final NavigableMap<Long, LogEntryProto> configurations = new TreeMap<>();
     private long lastIndex = -1;
     private long lastTerm;
-    private long segmentBytes;
+    private int segmentBytes;
+    private @Nullable TornTail tail;
 
     private JournalCheck(RatisOptions options) {
         this.options = options;
     }
 
-    /** Describes the first damage found; empty if the journal is intact or does not exist. I/O errors of the images are thrown. */
-    public static Optional<String> findDamage(RatisOptions options, ImageStore images) throws IOException {
+    /**
+     * What is wrong with a journal.
+     *
+     * @param tail set if an incomplete last entry is the only damage
+     * @param group the members according to the journal if there is a tail, otherwise according to the options
+     */
+    public record Damage(String description, @Nullable TornTail tail, List<HostPort> group) {}
+
+    /** The first damage found; empty if the journal is intact or does not exist. I/O errors of the images are thrown. */
+    public static Optional<Damage> findDamage(RatisOptions options, ImageStore images) throws IOException {
         new ImageStorage(images).clearUp();
         images.open();
+        JournalCheck check = new JournalCheck(options);
         try {
-            new JournalCheck(options).check(images.newest());
-            return Optional.empty();
+            check.check(images.newest());
+            return Optional.ofNullable(check.tail)
+                    .map(tail -> new Damage(
+                            tail.segment() + " ends with an incomplete entry at byte " + tail.position(),
+                            tail,
+                            check.group()));
         } catch (AccessDeniedException e) {
             throw e;
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            return Optional.of(e.toString());
+            return Optional.of(new Damage(e.toString(), null, check.listedServers()));
         }
+    }
+
+    private List<HostPort> listedServers() {
+        return options.members().stream().map(RatisOptions.Member::clients).toList();
+    }
+
+    /** The server list may be older than the last change of the group. */
+    private List<HostPort> group() {
+        if (configurations.isEmpty()) {
+            return listedServers();
+        }
+        List<String> addresses = peers(configurations.lastEntry().getValue()).stream()
+                .map(RaftPeerProto::getClientAddress)
+                .toList();
+        return addresses.contains("")
+                ? listedServers()
+                : addresses.stream().map(HostPort::parse).toList();
     }
 
     /** Moves the journal and the images into a sibling directory, replacing the copy from an earlier repair. */
@@ -109,16 +145,17 @@ public final class JournalCheck {
             require(
                     start <= lastIndex + 1,
                     "no image or segment has the entries between " + lastIndex + " and " + file);
-            segmentBytes = SEGMENT_HEADER_BYTES;
+            require(tail == null, "the segment before " + file + " ends with an incomplete entry");
+            segmentBytes = SEGMENT_HEADER.length;
             int count = LogSegment.readSegmentFile(
                     file.toFile(),
                     LogSegmentPath.matchLogSegment(file).getStartEnd(),
                     ENTRY_BYTES_MAX,
-                    CorruptionPolicy.EXCEPTION,
+                    CorruptionPolicy.WARN_AND_RETURN,
                     null,
                     this::onEntry);
-            require(end == null || start + count - 1 == Long.parseLong(end), file + " is truncated");
-            requireOnlyPadding(file);
+            require(end == null || start + count - 1 == Long.parseLong(end), file + " is truncated or corrupt");
+            checkRest(file, end == null);
         }
     }
 
@@ -132,12 +169,19 @@ public final class JournalCheck {
         }
     }
 
-    /** Ratis takes an entry that extends beyond the end of the file for an interrupted write, and drops all that follows. */
-    private void requireOnlyPadding(Path file) throws IOException {
+    /** Only padding may follow the readable entries, or a torn entry in the open segment. */
+    private void checkRest(Path file, boolean isOpen) throws IOException {
         byte[] content = Files.readAllBytes(file);
-        for (long position = segmentBytes; position < content.length; position++) {
-            require(content[(int) position] == 0, file + " has an incomplete entry at byte " + segmentBytes);
+        int header = Arrays.mismatch(content, SEGMENT_HEADER);
+        // The header of a new segment can be torn as well.
+        int readable = header >= 0 && header < SEGMENT_HEADER.length ? header : segmentBytes;
+        if (IntStream.range(readable, content.length).allMatch(position -> content[position] == 0)) {
+            return;
         }
+        require(
+                isOpen && readable == segmentBytes && TornTail.startsAt(content, readable),
+                file + " is corrupt at byte " + readable);
+        tail = new TornTail(file, readable, lastTerm, lastIndex);
     }
 
     private void checkVote(Path file) throws IOException {

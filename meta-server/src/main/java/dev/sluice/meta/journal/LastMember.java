@@ -68,13 +68,19 @@ public final class LastMember {
             found.term = newest.get().term();
             found.index = newest.get().index();
         }
+        Optional<Path> torn = JournalCheck.findDamage(options, images)
+                .map(JournalCheck.Damage::tail)
+                .map(TornTail::segment)
+                .map(Path::getFileName);
         try (RaftStorage storage = open(log, StartupOption.RECOVER)) {
             for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
                 LogSegment.readSegmentFile(
                         segment.getPath().toFile(),
                         segment.getStartEnd(),
                         ENTRY_BYTES_MAX,
-                        CorruptionPolicy.EXCEPTION,
+                        torn.filter(segment.getPath()::endsWith).isPresent()
+                                ? CorruptionPolicy.WARN_AND_RETURN
+                                : CorruptionPolicy.EXCEPTION,
                         null,
                         found::replay);
             }

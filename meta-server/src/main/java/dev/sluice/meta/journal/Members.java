@@ -84,7 +84,7 @@ public final class Members {
     Members(RatisOptions options) {
         this.options = options;
         try {
-            this.group = GroupId.of(options.directory());
+            this.group = GroupId.ofUnchecked(options.directory());
             this.successors = GroupId.replacedBy(options.directory());
         } catch (IOException e) {
             throw new UncheckedIOException("the journal in " + options.directory() + " cannot be read", e);

@@ -1,79 +1,200 @@
 package dev.sluice.meta.members;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.NettyRpcClient;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.JournalCheck;
+import dev.sluice.meta.journal.JournalCheck.Damage;
 import dev.sluice.meta.journal.RatisOptions;
+import dev.sluice.meta.journal.TornTail;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns a meta server with a damaged journal into one with an empty disk, which joins under a new id. It does so only while another
- * server leads the group, because a leader has every committed change. Otherwise the damaged journal may be the last copy.
+ * Keeps a damaged journal closed until it can be repaired without losing a committed change. While another server leads the group, the
+ * journal is moved aside and this server joins under a new id. Without a leader, only a torn tail is repaired, and only if the
+ * election needs this member: see {@link JournalCondition#chooseToCut}.
  */
-public final class JournalRepair {
+public final class JournalRepair implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JournalRepair.class);
     private static final long ASK_MS = 500;
     private static final int ASKS_PER_WARNING = 60;
 
-    private JournalRepair() {}
+    private final RatisOptions options;
+    private final ImageStore images;
+    private final HostPort self;
+    private final List<HostPort> servers;
+    /** Null once the journal may be opened. */
+    private volatile @Nullable Damage damage;
 
-    /** Returns at once if the journal is intact. Otherwise blocks until the group has a leader and the journal is moved aside. */
-    public static void run(RatisOptions options, ImageStore images, Supplier<NettyRpcClient> connect) {
-        if (options.members().size() == 1) {
-            return;
-        }
+    private volatile @Nullable ThreadEventLoop loop;
+
+    /** Checks the journal. Throws if it is corrupt and there is no other server to repair it from. */
+    public JournalRepair(RatisOptions options, ImageStore images) {
+        this.options = options;
+        this.images = images;
+        this.servers =
+                options.members().stream().map(RatisOptions.Member::clients).toList();
+        this.self = servers.get(options.self());
         try {
-            Optional<String> damage = JournalCheck.findDamage(options, images);
-            if (damage.isPresent()) {
-                try (NettyRpcClient rpc = connect.get()) {
-                    awaitLeader(options, new OtherServers(rpc), damage.get());
-                }
-                Path aside = JournalCheck.moveAside(options, images);
-                LOG.error(
-                        "The journal is damaged and was moved to {}; this server joins under a new id: {}",
-                        aside,
-                        damage.get());
+            Damage found = JournalCheck.findDamage(options, images).orElse(null);
+            damage = found;
+            if (found == null) {
+                return;
+            }
+            TornTail tail = found.tail();
+            if (tail != null && found.group().size() == 1) {
+                cut(tail);
+            } else if (tail == null && servers.size() == 1) {
+                throw new IllegalStateException("the journal in " + options.directory() + " is damaged: "
+                        + found.description() + ". server_list names no other meta server to repair it from."
+                        + " Restore data_dir from a backup, or empty it and use the shell command 'recover'");
             }
         } catch (IOException e) {
             throw new UncheckedIOException("the journal in " + options.directory() + " cannot be started", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for a leader of the meta group", e);
         }
     }
 
-    private static void awaitLeader(RatisOptions options, OtherServers others, String damage)
-            throws InterruptedException {
-        HostPort self = options.members().get(options.self()).clients();
-        for (long asks = 0; ; asks++) {
-            if (options.members().stream()
-                    .map(RatisOptions.Member::clients)
-                    .anyMatch(server -> !server.equals(self) && leads(others, server))) {
+    /** Runs {@code open} at once if the journal is intact, and otherwise on another thread after the repair. */
+    public void start(RpcClient rpc, Runnable open, Consumer<Throwable> onFatal) {
+        Damage found = damage;
+        if (found == null) {
+            open.run();
+            return;
+        }
+        ThreadEventLoop own = new ThreadEventLoop("meta-" + self.port() + "-repair");
+        loop = own;
+        own.execute(new Waiting(own, found, new OtherServers(rpc), open, onFatal)::ask);
+    }
+
+    /** Empty if nothing is left to repair. */
+    Optional<JournalCondition> findCondition() {
+        return Optional.ofNullable(damage).map(JournalRepair::conditionOf);
+    }
+
+    @Override
+    public void close() {
+        ThreadEventLoop own = loop;
+        if (own != null) {
+            own.close();
+        }
+    }
+
+    private static JournalCondition conditionOf(Damage found) {
+        TornTail tail = found.tail();
+        return tail == null
+                ? JournalCondition.UNUSABLE
+                : new JournalCondition(JournalCondition.Kind.TORN, tail.lastTerm(), tail.lastIndex());
+    }
+
+    private void cut(TornTail tail) throws IOException {
+        tail.cut();
+        damage = null;
+        LOG.warn("Removed the incomplete entry after index {} from {}", tail.lastIndex(), tail.segment());
+    }
+
+    private void moveAside(Damage found) throws IOException {
+        Path aside = JournalCheck.moveAside(options, images);
+        damage = null;
+        LOG.error(
+                "The journal is damaged and was moved to {}; this server joins under a new id: {}",
+                aside,
+                found.description());
+    }
+
+    /** Polls the other servers until their answers allow a repair. */
+    private final class Waiting {
+        private final ThreadEventLoop loop;
+        private final Damage found;
+        private final OtherServers others;
+        private final Runnable open;
+        private final Consumer<Throwable> onFatal;
+        private long asks;
+
+        Waiting(ThreadEventLoop loop, Damage found, OtherServers others, Runnable open, Consumer<Throwable> onFatal) {
+            this.loop = loop;
+            this.found = found;
+            this.others = others;
+            this.open = open;
+            this.onFatal = onFatal;
+        }
+
+        void ask() {
+            Set<HostPort> asked = new TreeSet<>(servers);
+            asked.addAll(found.group());
+            asked.remove(self);
+            Map<HostPort, JsonNode> answers = new ConcurrentHashMap<>();
+            CompletableFuture<?>[] calls = asked.stream()
+                    .map(server -> others.ask(server, MemberCommands.MEMBERS, List.of())
+                            .thenAccept(answer -> answers.put(server, answer)))
+                    .toArray(CompletableFuture<?>[]::new);
+            // A failed call leaves its server out of the answers, and the warning names it.
+            var unused = CompletableFuture.allOf(calls)
+                    .whenComplete((nothing, failure) -> loop.execute(() -> onAnswers(answers)));
+        }
+
+        private void onAnswers(Map<HostPort, JsonNode> answers) {
+            try {
+                if (repair(answers)) {
+                    open.run();
+                    return;
+                }
+            } catch (IOException | RuntimeException e) {
+                onFatal.accept(e);
                 return;
             }
-            if (asks % ASKS_PER_WARNING == 0) {
+            if (asks++ % ASKS_PER_WARNING == 0) {
                 LOG.warn(
-                        "The journal in {} is damaged: {}. This server waits until the other meta servers have a leader."
-                                + " Start them; if a majority is lost for good, see docs/meta-servers.md",
+                        "The journal in {} is damaged: {}. This server waits for a leader of the meta group; no answer"
+                                + " from {}. Start all meta servers; if a majority is lost for good, see docs/meta-servers.md",
                         options.directory(),
-                        damage);
+                        found.description(),
+                        found.group().stream()
+                                .filter(member -> !member.equals(self) && !answers.containsKey(member))
+                                .toList());
             }
-            Thread.sleep(ASK_MS);
+            loop.schedule(ASK_MS, this::ask);
         }
-    }
 
-    private static boolean leads(OtherServers others, HostPort server) {
-        return others.ask(server, MemberCommands.MEMBERS, List.of())
-                .handle((answer, failure) -> answer != null
-                        && !Entry.groupWithout("", answer, server).isEmpty())
-                .join();
+        private boolean repair(Map<HostPort, JsonNode> answers) throws IOException {
+            boolean hasLeader = answers.entrySet().stream()
+                    .anyMatch(answer -> !Entry.groupWithout("", answer.getValue(), answer.getKey())
+                            .isEmpty());
+            // With only itself in server_list, a server without a journal would found a new group.
+            if (hasLeader && servers.size() > 1) {
+                moveAside(found);
+                return true;
+            }
+            TornTail tail = found.tail();
+            if (tail != null && (hasLeader || isNeededForElection(answers))) {
+                cut(tail);
+                return true;
+            }
+            return false;
+        }
+
+        private boolean isNeededForElection(Map<HostPort, JsonNode> answers) {
+            Map<HostPort, JournalCondition> group = new HashMap<>();
+            answers.forEach((server, answer) -> group.put(server, JournalCondition.from(answer)));
+            group.put(self, conditionOf(found));
+            group.keySet().retainAll(found.group());
+            return group.keySet().containsAll(found.group())
+                    && JournalCondition.chooseToCut(group).contains(self);
+        }
     }
 }

@@ -40,12 +40,15 @@ public final class MemberCommands {
     private final Members members;
     private final GroupChanges changes;
     private final Entry entry;
+    private final JournalRepair repair;
     private final Supplier<MetaState> state;
 
-    private MemberCommands(Members members, GroupChanges changes, Entry entry, Supplier<MetaState> state) {
+    private MemberCommands(
+            Members members, GroupChanges changes, Entry entry, JournalRepair repair, Supplier<MetaState> state) {
         this.members = members;
         this.changes = changes;
         this.entry = entry;
+        this.repair = repair;
         this.state = state;
     }
 
@@ -63,9 +66,10 @@ public final class MemberCommands {
             BooleanSupplier leads,
             long silentMsMax,
             Entry entry,
+            JournalRepair repair,
             Supplier<MetaState> state) {
         GroupChanges changes = new GroupChanges(clock, members, leads, silentMsMax);
-        MemberCommands own = new MemberCommands(members, changes, entry, state);
+        MemberCommands own = new MemberCommands(members, changes, entry, repair, state);
         commands.register(MEMBERS, "- who is in the meta group, and how far each is", arguments -> own.list())
                 .register(
                         "meta.add-member",
@@ -148,6 +152,9 @@ public final class MemberCommands {
         Map<String, Object> answer =
                 new LinkedHashMap<>(Group.of(members, state.get().clusterId()).fields());
         answer.put(ALL, all);
+        answer.putAll(repair.findCondition()
+                .orElseGet(() -> members.hasJournal() ? JournalCondition.INTACT : JournalCondition.UNUSABLE)
+                .fields());
         return RemoteCommands.answer(answer);
     }
 

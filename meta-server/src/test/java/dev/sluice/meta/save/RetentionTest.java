@@ -20,6 +20,7 @@ import dev.sluice.meta.state.SaveRecord.ScheduleSet;
 import dev.sluice.meta.state.Schedule;
 import dev.sluice.meta.state.ScheduleTimes;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,16 @@ final class RetentionTest {
         assertThat(surplus(1, 8_500, 10_000)).containsExactly(1L);
         assertThat(surplus(1, 1_000_000, 10_000)).isEmpty();
         assertThat(surplus(3, 1, Long.MAX_VALUE)).isEmpty();
+    }
+
+    @Test
+    void aCorruptCheckpointDoesNotCountTowardsTheNumberKept() {
+        assertThat(surplus(2, 0, 10_000)).containsExactly(1L);
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(4L))).isEmpty();
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(2L))).isEmpty();
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(1L)))
+                .extracting(Checkpoint::epoch)
+                .containsExactly(1L);
     }
 
     @Test
