@@ -4,6 +4,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.meta.MetaServer;
+import dev.sluice.meta.state.MetaState;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaServer;
 import java.io.IOException;
@@ -72,6 +73,12 @@ public final class Onebox implements AutoCloseable {
                 startReplicaServer(i);
             }
         }
+    }
+
+    /** What the meta server at that position has applied; empty if it does not run. */
+    public MetaState metaState(int index) {
+        MetaServer server = metaServers.get(index);
+        return server == null ? MetaState.EMPTY : server.state();
     }
 
     /** Ends the meta server at that position; nothing happens if it does not run. */

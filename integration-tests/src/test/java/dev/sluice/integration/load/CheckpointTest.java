@@ -439,6 +439,30 @@ final class CheckpointTest {
         assertThatThrownBy(() -> checkpoints().removeSchedule(app)).hasMessageContaining("has no schedule");
     }
 
+    @Test
+    void theShellSetsKeepsAndClearsThePeriodOfFullCheckpoints() throws Exception {
+        fill(Map.of());
+        assertThat(fullEveryAfter("--to " + backups + " --every 1h --off --full-every 7d"))
+                .isEqualTo(7 * 86_400);
+        assertThat(fullEveryAfter("--keep 5")).isEqualTo(7 * 86_400);
+        assertThat(fullEveryAfter("--full-every never")).isZero();
+        checkpoints().removeSchedule(app);
+    }
+
+    private long fullEveryAfter(String options) {
+        StringWriter output = new StringWriter();
+        int code = new CommandLine(new ShellCommand())
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(
+                        "-m",
+                        cluster.onebox().layout().metaServers().get(0).toString(),
+                        "-c",
+                        "set_checkpoint_schedule " + app + " " + options);
+        assertThat(code).as(output.toString()).isZero();
+        return checkpoints().schedules(app).get(0).fullEverySeconds();
+    }
+
     /** S1.14: one goes without a trace, the others restore; the newest good one and one that is being restored stay. */
     @Test
     void s114OneThatIsNeededStaysAndAnyOtherGoesAlone() throws Exception {

@@ -110,8 +110,9 @@ final class Faults {
         }
     }
 
-    /** In two runs of three, the files of one replica server at a time are damaged. */
+    /** In two runs of three, the files of one replica server at a time are damaged; in half, meta images. */
     void damageStorage() {
+        new MetaImageFaults(cluster, this::later).start();
         if (!cluster.chance().fork("storage faults").oneIn(3)) {
             storage.start();
         }

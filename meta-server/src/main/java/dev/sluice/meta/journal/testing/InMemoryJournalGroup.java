@@ -326,6 +326,9 @@ public final class InMemoryJournalGroup {
             fetching = true;
             host.execute(() -> {
                 fetching = false;
+                if (members[from.index] != from || !reach.isRunning(from.index)) {
+                    return;
+                }
                 Image newest = from.images.newest().orElseThrow();
                 if (members[index] != this || newest.index() <= delivered) {
                     return;
