@@ -5,6 +5,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.OpenFiles;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
@@ -232,7 +233,7 @@ final class Teacher {
             return log.read(fromDecree, bytesMax);
         } catch (LogException e) {
             LOG.error("{}: the log cannot be read from {} on", gpid, fromDecree, e);
-            if (!replica.isClosed()) {
+            if (!replica.isClosed() && !OpenFiles.isExhaustion(e)) {
                 services.corruptions().onFound(gpid);
                 loop.execute(() -> replica.damaged(String.valueOf(e.getMessage())));
             }
