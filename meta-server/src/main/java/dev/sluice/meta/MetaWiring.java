@@ -204,7 +204,10 @@ public record MetaWiring(
         owner.addListener(saves);
         owner.addListener(epochDriver);
         owner.addListener(new ScheduleDriver(owner, loop));
-        RetentionDriver retention = new RetentionDriver(owner, loop, world.stores(), world.storeThreads());
+        // Verifying a checkpoint reads all of it, and must not occupy the threads that loads and restores need.
+        Function<String, Executor> retentionThreads =
+                store -> world.storeThreads().apply(store + "/retention");
+        RetentionDriver retention = new RetentionDriver(owner, loop, world.stores(), retentionThreads);
         owner.addListener(retention);
         CheckpointAges ages = new CheckpointAges(owner, loop);
         owner.addListener(new RestoredApps(owner, loop));
@@ -253,7 +256,7 @@ public record MetaWiring(
         new SaveHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
         new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
-        new DeleteHandler(owner, retention, world.storeThreads()).register(gate);
+        new DeleteHandler(owner, retention, retentionThreads).register(gate);
         new ListHandler(owner, loop, world.stores(), retention, world.storeThreads()).register(gate);
         new EpochHandlers(owner, loop, epochDriver).register(gate);
         new RestoreHandlers(
