@@ -155,9 +155,18 @@ final class OperationCommands {
 
         @Override
         public Integer call() {
-            session.admin()
-                    .operations()
-                    .propose(gpid(gpid), ConfigType.valueOf("CT_" + change.name()), node(target), node(node), force);
+            try {
+                session.admin()
+                        .operations()
+                        .propose(
+                                gpid(gpid), ConfigType.valueOf("CT_" + change.name()), node(target), node(node), force);
+            } catch (ClientException e) {
+                if (change != Change.ASSIGN_PRIMARY || e.error() != ErrorCode.ERR_INVALID_PARAMETERS) {
+                    throw e;
+                }
+                throw new ShellFailure(e.getMessage() + ": the partition must be listed by ddd_diagnose, and " + node
+                        + " must be alive and hold a replica of it; --force accepts a node without one");
+            }
             session.say(json, "send proposal response: ERR_OK");
             return Shell.DONE;
         }

@@ -59,7 +59,8 @@ final class Diagnosis {
                                 partition.waitsForElection()
                                         ? Election.of(state, partition, view).describe()
                                         : "no member is alive: "
-                                                + partition.configuration().members()));
+                                                + partition.configuration().members() + "; start one"
+                                                + Election.describeOverride(gpid, view)));
             }
         }
         return refuse(ErrorCode.ERR_OK).setPartitions(lost);

@@ -102,22 +102,25 @@ public final class Election {
     public String describe() {
         List<HostPort> awaited = awaited();
         String cause = awaited.isEmpty()
-                ? "no complete copy is left on " + names(voters, " or ") + ": bring back a missing disk"
-                : "its members restarted and may have lost writes: start " + names(awaited, " or ");
-        Optional<HostPort> best = Fitness.mostComplete(
-                view.liveNodes().stream()
-                        .filter(node -> view.findReplica(node, partition.gpid())
-                                .filter(replica -> !replica.isFailed())
-                                .isPresent())
-                        .toList(),
-                partition.gpid(),
-                view);
+                ? "no complete copy is left on " + names(voters) + ": bring back a missing disk"
+                : "its members restarted and may have lost writes: start " + names(awaited)
+                        + " (forget_node if its disk is lost)";
+        return cause + describeOverride(partition.gpid(), view);
+    }
+
+    /** The end of a sentence that names the command which assigns a primary at once; empty if no server is alive. */
+    public static String describeOverride(Gpid gpid, ClusterView view) {
+        List<HostPort> usable = view.liveNodes().stream()
+                .filter(node -> view.findReplica(node, gpid)
+                        .filter(replica -> !replica.isFailed())
+                        .isPresent())
+                .toList();
+        Optional<HostPort> best = Fitness.mostComplete(usable, gpid, view);
         return best.or(() -> view.liveNodes().stream().findFirst())
-                .map(node -> cause
-                        + (best.isPresent() ? ", or accept the risk" : ", or restart the partition empty")
-                        + " with 'propose -g " + partition.gpid() + " -p ASSIGN_PRIMARY -t " + node + " -n " + node
+                .map(node -> (best.isPresent() ? ", or accept the risk" : ", or restart the partition empty")
+                        + " with 'propose -g " + gpid + " -p ASSIGN_PRIMARY -t " + node + " -n " + node
                         + (best.isPresent() ? "'" : " --force'"))
-                .orElse(cause);
+                .orElse("");
     }
 
     /** True for an app that is being restored and has published nothing: its servers may have stopped before they created a replica. */
@@ -162,7 +165,7 @@ public final class Election {
         return view.findReplica(node, partition.gpid()).orElseThrow();
     }
 
-    private static String names(List<HostPort> nodes, String separator) {
-        return nodes.stream().map(HostPort::toString).collect(Collectors.joining(separator));
+    private static String names(List<HostPort> nodes) {
+        return nodes.stream().map(HostPort::toString).collect(Collectors.joining(" or "));
     }
 }

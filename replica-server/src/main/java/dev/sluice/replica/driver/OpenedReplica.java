@@ -95,7 +95,11 @@ record OpenedReplica(
                 && hint.equals(CommitHint.of(log.read(hint.decree(), 1).get(0)))) {
             return hint.decree();
         }
-        LOG.info("{}: the log to {} does not hold {}: nothing of it is replayed", gpid, log.lastDecree(), hint);
+        LOG.warn(
+                "{}: the log ends at decree {} and has lost the committed {}; only another replica can have it",
+                gpid,
+                log.lastDecree(),
+                hint);
         return 0;
     }
 
