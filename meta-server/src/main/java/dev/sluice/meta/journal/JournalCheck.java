@@ -61,11 +61,13 @@ public final class JournalCheck {
 
     /** The first damage found; empty if the journal is intact or does not exist. I/O errors of the images are thrown. */
     public static Optional<Damage> findDamage(RatisOptions options, ImageStore images) throws IOException {
-        new ImageStorage(images).clearUp();
+        ImageStorage storage = new ImageStorage(images);
+        boolean wasReceivingImage = storage.getTmpDir().exists();
+        storage.clearUp();
         images.open();
         JournalCheck check = new JournalCheck(options);
         try {
-            check.check(images.newest());
+            check.check(images.newest(), wasReceivingImage);
             return Optional.ofNullable(check.tail)
                     .map(tail -> new Damage(
                             tail.segment() + " ends with an incomplete entry at byte " + tail.position(),
@@ -113,7 +115,7 @@ public final class JournalCheck {
         return aside;
     }
 
-    private void check(Optional<Image> image) throws IOException {
+    private void check(Optional<Image> image, boolean wasReceivingImage) throws IOException {
         Path directory = options.directory();
         Path current = directory.resolve(GroupId.of(directory).getUuid() + "/current");
         if (!Files.isDirectory(current) || list(current).isEmpty()) {
@@ -126,7 +128,9 @@ public final class JournalCheck {
         });
         checkSegments(current);
         checkVote(current.resolve("raft-meta"));
-        checkConfiguration(current.resolve("raft-meta.conf"), image.isPresent());
+        boolean endsAtImage =
+                image.filter(newest -> newest.index() == lastIndex).isPresent();
+        checkConfiguration(current.resolve("raft-meta.conf"), image.isPresent(), wasReceivingImage || endsAtImage);
         checkMemberId();
     }
 
@@ -197,13 +201,18 @@ public final class JournalCheck {
                 file + " holds " + vote + ", expected a vote and a term of at least " + lastTerm);
     }
 
-    private void checkConfiguration(Path file, boolean hasImage) throws IOException {
+    /** @param mayBeAhead Ratis stores the leader's configuration when an image begins to arrive, before the entries that lead to it */
+    private void checkConfiguration(Path file, boolean hasImage, boolean mayBeAhead) throws IOException {
         if (!Files.exists(file)) {
             require(!hasImage, file + " is missing");
             return;
         }
         LogEntryProto stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
         require(!peers(stored).isEmpty(), file + " names no members");
+        if (mayBeAhead && stored.getIndex() > lastIndex) {
+            configurations.put(stored.getIndex(), stored);
+            return;
+        }
         require(
                 stored.getIndex() <= lastIndex,
                 "the journal ends at index " + lastIndex + ", but " + file + " has index " + stored.getIndex());

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,28 @@ class RatisJournalTest extends JournalContract {
             await().atMost(10, SECONDS).until(journal::isLeaderLeaseValid);
             assertThat(journal.findLeader()).contains(new HostPort("127.0.0.1", 34601));
         }
+    }
+
+    @Test
+    void aConfigurationAheadOfTheJournalIsDamageUnlessAnImageWasArriving() throws IOException {
+        try (Journal journal = open()) {
+            startLeading(journal);
+            settle(journal.propose(bytes("one")));
+        }
+        Path home = directory.resolve("m0");
+        Path file = home.resolve(GroupId.of(home).getUuid() + "/current/raft-meta.conf");
+        Files.write(
+                file,
+                LogEntryProto.parseFrom(Files.readAllBytes(file)).toBuilder()
+                        .setIndex(1_000)
+                        .build()
+                        .toByteArray());
+        RatisOptions options = new RatisOptions(home, 0, List.of(member(34601, 0)), "127.0.0.1", 50, 500);
+
+        assertThat(JournalCheck.findDamage(options, images("m0")))
+                .hasValueSatisfying(damage -> assertThat(damage.description()).contains("has index 1000"));
+        Files.createDirectories(directory.resolve("m0-images.incoming"));
+        assertThat(JournalCheck.findDamage(options, images("m0"))).isEmpty();
     }
 
     /** S2.8. */
