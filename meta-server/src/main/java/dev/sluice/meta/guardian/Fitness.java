@@ -27,7 +27,7 @@ final class Fitness {
 
     /**
      * The node whose log is the most complete: by the ballot of its last mutation, then by decree. A log that is empty has no ballot, but
-     * all that its replica has is committed, so it is compared by decree alone.
+     * all that its replica has is committed, so it is compared by decree alone. Of equal logs, the first in the list wins.
      */
     static Optional<HostPort> mostComplete(List<HostPort> holders, Gpid gpid, ClusterView view) {
         Function<HostPort, Ballot> lastBallot = node -> view.findReplica(node, gpid)
@@ -36,7 +36,7 @@ final class Fitness {
         Comparator<HostPort> byDecree = Comparator.<HostPort>comparingLong(
                         node -> prepared(view.findReplica(node, gpid)))
                 .thenComparing(lastBallot)
-                .thenComparing(Comparator.<HostPort>naturalOrder().reversed());
+                .thenComparing(node -> -holders.indexOf(node));
         Optional<HostPort> bestWithBallot =
                 holders.stream().max(Comparator.comparing(lastBallot).thenComparing(byDecree));
         Stream<HostPort> withoutBallot =

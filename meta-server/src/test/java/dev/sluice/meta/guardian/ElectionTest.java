@@ -104,6 +104,19 @@ class ElectionTest {
     }
 
     @Test
+    void aMemberKeepsItsPlaceAgainstAnEqualCopyOfAFormerMember() {
+        state = configure(state, 2, 3);
+
+        settle(new Clusters()
+                .node(1, Standing.ARRIVING)
+                .node(3, Standing.ARRIVING)
+                .log(1, 1, 1, 100)
+                .log(3, 2, 1, 100));
+
+        assertThat(serving()).containsExactly(n(3));
+    }
+
+    @Test
     void theOnlyReplicaOfAnAppWaitsForNobody() {
         state = configure(configure(withReplicas(1), 1, 1, 2), 2, 1);
 
