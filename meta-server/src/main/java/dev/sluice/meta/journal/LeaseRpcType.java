@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.netty.NettyFactory;
+import org.apache.ratis.netty.server.NettyRpcService;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -49,6 +50,11 @@ public final class LeaseRpcType implements RpcType {
             return new RaftOverTls.Factory(options, followers);
         }
         return new NettyFactory(parameters) {
+            @Override
+            public NettyRpcService newRaftServerRpc(RaftServer server) {
+                return super.newRaftServerRpc(RecipientCheck.around(server));
+            }
+
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
                 return followers.add(super.newLogAppender(server, followers.heard(state), follower));

@@ -61,7 +61,7 @@ final class RaftOverTls extends RaftServerRpcWithProxy<RaftLink, PeerProxyMap<Ra
                     asking,
                     timeout,
                     options.tls(),
-                    new RaftPort(server, address, options.tls(), options.access()));
+                    new RaftPort(RecipientCheck.around(server), address, options.tls(), options.access()));
         }
 
         @Override
