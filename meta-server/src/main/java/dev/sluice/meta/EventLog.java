@@ -4,9 +4,9 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.Save;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -58,12 +58,12 @@ final class EventLog implements StateListener {
                 }
             });
         }
-        for (Save save : after.saves()) {
-            Save old = before.findSave(save.appId())
+        for (CheckpointRun save : after.saves()) {
+            CheckpointRun old = before.findSave(save.appId())
                     .filter(known -> known.epoch() == save.epoch())
                     .orElse(null);
             if (!save.equals(old)) {
-                boolean failed = !save.failure().isEmpty() && !save.failure().equals(Save.CANCELED);
+                boolean failed = !save.failure().isEmpty() && !save.failure().equals(CheckpointRun.CANCELED);
                 tell("checkpoint " + save.epoch(), after, save.appId(), what(old, save), failed);
             }
         }
@@ -112,7 +112,7 @@ final class EventLog implements StateListener {
         return "";
     }
 
-    private static String what(@Nullable Save old, Save save) {
+    private static String what(@Nullable CheckpointRun old, CheckpointRun save) {
         if (old == null) {
             return "begins: to " + save.place();
         }

@@ -2,11 +2,11 @@ package dev.sluice.meta;
 
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.meta.admin.PartitionCare;
-import dev.sluice.meta.checkpoint.RestartForecast;
+import dev.sluice.meta.checkpoint.CheckpointAges;
 import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.image.coordination.RestartForecast;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.node.NodeRegistry;
-import dev.sluice.meta.save.CheckpointAges;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;

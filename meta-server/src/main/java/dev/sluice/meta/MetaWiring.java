@@ -16,19 +16,30 @@ import dev.sluice.meta.admin.AppCreation;
 import dev.sluice.meta.admin.LiveNodes;
 import dev.sluice.meta.admin.MetaIdentity;
 import dev.sluice.meta.admin.PartitionCare;
-import dev.sluice.meta.checkpoint.CheckpointCommands;
-import dev.sluice.meta.checkpoint.CheckpointController;
+import dev.sluice.meta.checkpoint.CheckpointAges;
 import dev.sluice.meta.checkpoint.CheckpointDriver;
-import dev.sluice.meta.checkpoint.CheckpointWire;
-import dev.sluice.meta.checkpoint.CheckpointWorker;
-import dev.sluice.meta.checkpoint.ImageFetcher;
-import dev.sluice.meta.checkpoint.RestartForecast;
+import dev.sluice.meta.checkpoint.CheckpointHandlers;
+import dev.sluice.meta.checkpoint.DeleteHandler;
+import dev.sluice.meta.checkpoint.ListHandler;
+import dev.sluice.meta.checkpoint.PolicyHandlers;
+import dev.sluice.meta.checkpoint.RestoreHandlers;
+import dev.sluice.meta.checkpoint.RestoredApps;
+import dev.sluice.meta.checkpoint.RetentionDriver;
+import dev.sluice.meta.checkpoint.ScheduleDriver;
+import dev.sluice.meta.checkpoint.ScheduleHandlers;
 import dev.sluice.meta.epoch.EpochDriver;
 import dev.sluice.meta.epoch.EpochHandlers;
 import dev.sluice.meta.format.FormatKeeper;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.image.ImageStore;
+import dev.sluice.meta.image.coordination.ImageCommands;
+import dev.sluice.meta.image.coordination.ImageController;
+import dev.sluice.meta.image.coordination.ImageDriver;
+import dev.sluice.meta.image.coordination.ImageFetcher;
+import dev.sluice.meta.image.coordination.ImageHandlers;
+import dev.sluice.meta.image.coordination.ImageWorker;
+import dev.sluice.meta.image.coordination.RestartForecast;
 import dev.sluice.meta.journal.RatisOptions;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
@@ -49,17 +60,6 @@ import dev.sluice.meta.node.Primaries;
 import dev.sluice.meta.node.ReplicaErrors;
 import dev.sluice.meta.node.ReportListener;
 import dev.sluice.meta.recovery.Survey;
-import dev.sluice.meta.save.CheckpointAges;
-import dev.sluice.meta.save.DeleteHandler;
-import dev.sluice.meta.save.ListHandler;
-import dev.sluice.meta.save.PolicyHandlers;
-import dev.sluice.meta.save.RestoreHandlers;
-import dev.sluice.meta.save.RestoredApps;
-import dev.sluice.meta.save.RetentionDriver;
-import dev.sluice.meta.save.SaveDriver;
-import dev.sluice.meta.save.SaveHandlers;
-import dev.sluice.meta.save.ScheduleDriver;
-import dev.sluice.meta.save.ScheduleHandlers;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
@@ -102,7 +102,7 @@ import org.slf4j.LoggerFactory;
  */
 public record MetaWiring(
         LoadDriver loads,
-        SaveDriver saves,
+        CheckpointDriver saves,
         RetentionDriver retention,
         CheckpointAges ages,
         NodeRegistry registry,
@@ -164,7 +164,7 @@ public record MetaWiring(
                 new NodesFrom(nodes::get, epochs::get),
                 faults,
                 loadOptions);
-        SaveDriver saves = new SaveDriver(
+        CheckpointDriver saves = new CheckpointDriver(
                 owner, loop, world.stores(), world.storeThreads(), new NodesFrom(nodes::get, epochs::get));
         NodeRegistry registry = new NodeRegistry(loop, owner, nodeOptions, loads::findDirective, saves::findOrder);
         nodes.set(registry);
@@ -253,7 +253,7 @@ public record MetaWiring(
         LoadHandlers loadHandlers =
                 new LoadHandlers(owner, loop, world.stores(), loads, loadOptions, keeper::keptUntilMs);
         loadHandlers.register(gate);
-        new SaveHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
+        new CheckpointHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
         new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
         new DeleteHandler(owner, retention, retentionThreads).register(gate);
@@ -280,16 +280,16 @@ public record MetaWiring(
         long beatMs = config.get(MetaOptions.NODE_BEAT_INTERVAL_MS);
         ImageFetcher fetcher =
                 new ImageFetcher(loop, owner, world.rpc(), others, world.images(), world.imageExecutor(), 2 * beatMs);
-        CheckpointWorker worker = new CheckpointWorker(
+        ImageWorker worker = new ImageWorker(
                 loop, owner, world.self(), world.images(), world.imageExecutor(), world.freeHeapBytes(), fetcher);
-        CheckpointDriver driver = new CheckpointDriver(
+        ImageDriver driver = new ImageDriver(
                 loop,
                 owner,
                 world.self(),
                 world.rpc(),
                 others,
                 worker,
-                () -> new CheckpointController.Limits(
+                () -> new ImageController.Limits(
                         (long) config.get(MetaOptions.CHECKPOINT_JOURNAL_MB) << 20,
                         TimeUnit.HOURS.toMillis(config.get(MetaOptions.CHECKPOINT_HOURS))),
                 beatMs);
@@ -297,8 +297,8 @@ public record MetaWiring(
         owner.addListener(worker);
         owner.addListener(driver);
         owner.addListener(restart);
-        CheckpointWire.register(handlers, loop, worker, world.images(), world.imageReader());
-        new CheckpointCommands(owner, driver, restart).register(world.commands());
+        ImageHandlers.register(handlers, loop, worker, world.images(), world.imageReader());
+        new ImageCommands(owner, driver, restart).register(world.commands());
         return restart;
     }
 

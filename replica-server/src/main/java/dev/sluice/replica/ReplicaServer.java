@@ -38,6 +38,7 @@ import dev.sluice.common.security.Openness;
 import dev.sluice.common.security.TlsPort;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.time.ThreadEventLoop;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.OpenFiles;
@@ -50,7 +51,6 @@ import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
-import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.wire.internal.AppDescription;
 import java.io.IOException;
@@ -194,7 +194,7 @@ public final class ReplicaServer implements AutoCloseable {
                         directory -> SegmentedMutationLog.open(
                                 files, directory, LogOptions.DEFAULT, diskThreads.logs(directory)),
                         loads,
-                        NodeSaves.uploading(stores, throttle.budget(), clock, saving),
+                        NodeCheckpoints.uploading(stores, throttle.budget(), clock, saving),
                         throttle,
                         diskThreads::maintenance,
                         compacting,

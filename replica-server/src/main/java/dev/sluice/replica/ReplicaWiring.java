@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionTurns;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.disk.DataDirectories;
@@ -35,7 +36,6 @@ import dev.sluice.replica.node.NodeStream;
 import dev.sluice.replica.replication.Limits;
 import dev.sluice.replica.request.ClientHandlers;
 import dev.sluice.replica.request.ReadLimits;
-import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.nio.file.Path;
 import java.time.ZoneId;
@@ -86,7 +86,7 @@ public record ReplicaWiring(
             EngineFactory engines,
             Function<Path, MutationLog> logs,
             NodeLoads loads,
-            NodeSaves saves,
+            NodeCheckpoints saves,
             NodeThrottle throttle,
             Function<Path, Executor> maintenance,
             Executor compacting,

@@ -13,8 +13,8 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.Save;
 import dev.sluice.wire.admin.CancelBackupAppRequest;
 import dev.sluice.wire.admin.DeleteBackupRequest;
 import dev.sluice.wire.admin.StartBackupAppRequest;
@@ -68,7 +68,7 @@ final class Saves {
         if (app == null) {
             return;
         }
-        Save save = state.findSave(app.id()).orElse(null);
+        CheckpointRun save = state.findSave(app.id()).orElse(null);
         if (save != null && save.isUnderWay()) {
             if (chance.oneIn(2)) {
                 administrator.ask(
@@ -132,7 +132,7 @@ final class Saves {
     /** What is not at its end yet, though nothing keeps it from going on; empty if all is. A restore that a full disk ended begins anew. */
     String unfinished() {
         MetaState state = cluster.state();
-        for (Save save : state.saves()) {
+        for (CheckpointRun save : state.saves()) {
             if (save.isUnderWay()) {
                 return "checkpoint " + save.epoch() + " is being written";
             }

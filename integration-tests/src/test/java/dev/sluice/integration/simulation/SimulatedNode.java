@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.replica.ReplicaWiring;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.Replica;
@@ -19,7 +20,6 @@ import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.NodeIdentity;
-import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -167,7 +167,7 @@ final class SimulatedNode {
                                 LogOptions.DEFAULT.withSegmentBytesMax(SEGMENT_BYTES),
                                 logWriter),
                         loads,
-                        new NodeSaves(
+                        new NodeCheckpoints(
                                 cluster.stores(),
                                 throttle.budget(),
                                 process,

@@ -1,254 +1,370 @@
 package dev.sluice.meta.checkpoint;
 
+import dev.sluice.bulkload.build.UploadedSet;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.InternalRpcs;
-import dev.sluice.common.rpc.RequestHeader;
-import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.meta.checkpoint.CheckpointController.Limits;
-import dev.sluice.meta.checkpoint.CheckpointController.Ruling;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
-import dev.sluice.meta.state.CheckpointRecord.CheckpointAsked;
-import dev.sluice.meta.state.CheckpointRecord.CheckpointGivenUp;
-import dev.sluice.meta.state.CheckpointRecord.CheckpointMade;
-import dev.sluice.meta.state.Checkpoints;
-import dev.sluice.meta.state.Checkpoints.Task;
+import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.node.ReportListener;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.wire.internal.MetaCheckpointRequest;
-import java.util.Collection;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.internal.ReplicaReport;
+import dev.sluice.wire.internal.SaveOrder;
+import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this server leads: asks the members how they stand, and has carried out what {@link CheckpointController} says. A task
- * that another leader gave is gone on with, for it stands in the state.
+ * Drives the saves of all apps while this server leads: has every partition written by a member, and makes their files a set.
+ * Belongs to the leader's event loop.
  */
-public final class CheckpointDriver implements StateListener {
+public final class CheckpointDriver implements StateListener, ReportListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointDriver.class);
-    private static final int ANSWER_MS = 2_000;
-    /** The format version that brought the records. */
-    private static final int SINCE = 3;
 
-    private final EventLoop loop;
+    /** Until when every member that can be reached has heard that a save has ended. */
+    private static final long LAST_FILES_MS = 5_000;
+
+    /** Beyond the time for which a store is asked again. */
+    private static final long STANDSTILL_MS = 600_000;
+
+    private static final long RETRY_MS = 1_000;
+    private static final long LOOK_MS = 60_000;
+
     private final MetaLeader leader;
-    private final HostPort self;
-    private final RpcClient rpc;
-    private final Supplier<? extends Collection<HostPort>> others;
-    private final CheckpointWorker own;
-    private final Supplier<Limits> limits;
-    private final long beatMs;
-    /** Of the leadership that a look belongs to; 0 without one. */
-    private long term;
-    /** When the member that has the task was heard last. */
-    private long heardMs;
-    /** An image is to be made now, whether it is due or not. */
-    private boolean wanted;
-    /** For an answer on which the next step depends. */
-    private boolean waiting;
+    private final EventLoop loop;
+    private final BlockStores stores;
+    private final Function<String, ? extends Executor> storeThreads;
+    private final Nodes nodes;
+    private final Map<Integer, Running> running = new HashMap<>();
+    private final StopSignal closing = new StopSignal();
+    private boolean leading;
+    private long leadingTerm;
+
+    /** A save that this leader drives. */
+    private static final class Running {
+        private final Writers writers;
+        private CheckpointRun save;
+        /** Of what this leader does in the store: another may lead by then. */
+        private final StopSignal stop = new StopSignal();
+
+        private boolean isCompleting;
+
+        private Running(CheckpointRun save, int partitionCount, long standstillMs) {
+            this.writers = new Writers(save.epoch(), partitionCount, standstillMs);
+            this.save = save;
+        }
+    }
 
     /**
-     * Made once for a server.
+     * A driver of the saves of the group that this server leads.
      *
-     * @param others members of the group
-     * @param beatMs looks so often what is to be done next
+     * @param storeThreads run what waits for the store of that name
      */
     public CheckpointDriver(
-            EventLoop loop,
             MetaLeader leader,
-            HostPort self,
-            RpcClient rpc,
-            Supplier<? extends Collection<HostPort>> others,
-            CheckpointWorker own,
-            Supplier<Limits> limits,
-            long beatMs) {
-        this.loop = loop;
+            EventLoop loop,
+            BlockStores stores,
+            Function<String, ? extends Executor> storeThreads,
+            Nodes nodes) {
         this.leader = leader;
-        this.self = self;
-        this.rpc = rpc;
-        this.others = others;
-        this.own = own;
-        this.limits = limits;
-        this.beatMs = beatMs;
+        this.loop = loop;
+        this.stores = stores;
+        this.storeThreads = storeThreads;
+        this.nodes = nodes;
+    }
+
+    /** What that node is to write of a partition; empty for all but one of its members. */
+    public Optional<SaveOrder> findOrder(Gpid gpid, HostPort node) {
+        Running save = running.get(gpid.appId());
+        if (save == null
+                || !node.equals(save.writers.partition(gpid.partitionIndex()).writer())) {
+            return Optional.empty();
+        }
+        SaveOrder order = new SaveOrder(
+                save.save.epoch(),
+                save.save.provider(),
+                save.save.root(),
+                save.save.appName(),
+                save.writers.partition(gpid.partitionIndex()).attempt());
+        CheckpointParents.addTo(order, leader.state(), save.save, gpid.partitionIndex());
+        return Optional.of(save.save.isPaused() ? order.setPaused(true) : order);
+    }
+
+    /** How far it is, or how it ended. */
+    BackupItem describe(MetaState state, CheckpointRun save) {
+        BackupItem item = CheckpointView.of(state, save);
+        Running known = running.get(save.appId());
+        return known != null && known.save.equals(save)
+                ? CheckpointView.with(item, save, known.writers, loop.nowMs())
+                : item;
+    }
+
+    /** True once nothing is to be written any more, and the description is on its way. */
+    boolean isCompleting(CheckpointRun save) {
+        Running known = running.get(save.appId());
+        return known != null && known.save.epoch() == save.epoch() && known.isCompleting;
     }
 
     @Override
-    public void onLeading(long newTerm, MetaState state) {
-        term = newTerm;
-        heardMs = loop.nowMs();
-        wanted = false;
-        waiting = false;
-        lookLater(newTerm);
+    public void onLeading(long term, MetaState state) {
+        leading = true;
+        // The leader before may not have come to that.
+        state.saves().stream()
+                .filter(save -> !save.isUnderWay() && !save.failure().isEmpty())
+                .forEach(save -> tidy(save, UploadedSet::delete));
+        follow(state);
+        lookAgain(term);
+    }
+
+    /** Who writes may stand still without a word. */
+    private void lookAgain(long term) {
+        leadingTerm = term;
+        loop.schedule(LOOK_MS, () -> {
+            if (leading && leadingTerm == term) {
+                follow(leader.state());
+                lookAgain(term);
+            }
+        });
     }
 
     @Override
     public void onLeadershipLost() {
-        term = 0;
+        leading = false;
+        running.values().forEach(save -> save.stop.stop());
+        running.clear();
     }
 
-    private void lookLater(long of) {
-        loop.schedule(beatMs, () -> {
-            if (of == term) {
-                lookLater(of);
-                if (!waiting) {
-                    look();
-                }
+    @Override
+    public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
+        if (leading && !(after.saves().isEmpty() && running.isEmpty())) {
+            follow(after);
+        }
+    }
+
+    @Override
+    public void onStandingChanged(HostPort node) {
+        if (leading) {
+            follow(leader.state());
+        }
+    }
+
+    @Override
+    public void onReport(HostPort node, long incarnation, ReplicaReport report) {
+        Gpid gpid = Wire.gpid(report.getGpid());
+        Running save = running.get(gpid.appId());
+        if (save != null
+                && report.isSetSave()
+                && save.writers.hear(gpid.partitionIndex(), node, report.getSave(), loop.nowMs())) {
+            follow(leader.state());
+        }
+    }
+
+    private void follow(MetaState state) {
+        Set<Integer> underWay = new HashSet<>();
+        for (CheckpointRun save : state.saves()) {
+            if (save.isUnderWay()) {
+                underWay.add(save.appId());
+                follow(state, save);
             }
-        });
+        }
+        for (Running known : List.copyOf(running.values())) {
+            if (!underWay.contains(known.save.appId())) {
+                running.remove(known.save.appId());
+                onEnded(state, known);
+            }
+        }
     }
 
-    private void look() {
-        MetaState state = leader.state();
-        Task task = state.checkpoints().task();
-        if (state.format() < SINCE) {
+    private void onEnded(MetaState state, Running ended) {
+        CheckpointRun save = ended.save;
+        ended.stop.stop();
+        nodes.tell(
+                state.partitionsOf(save.appId()).stream().map(Partition::gpid).toList());
+        // Another may have begun since, or the app is gone: then the store tells.
+        String failure = state.findSave(save.appId())
+                .filter(now -> now.epoch() == save.epoch())
+                .map(CheckpointRun::failure)
+                .orElse("no result is known any more");
+        LOG.info(
+                "app {}: checkpoint {} {}",
+                save.appId(),
+                save.epoch(),
+                failure.isEmpty() ? "is complete" : "ended without a result: " + failure);
+        // Of a checkpoint that is complete only what others wrote in vain is needless; of any other all is, described
+        // or not. Where the
+        // journal does not say which it is, the store does.
+        Tidying tidying = state.findSave(save.appId())
+                .filter(now -> now.epoch() == save.epoch())
+                .<Tidying>map(now -> !now.failure().isEmpty() ? UploadedSet::delete : UploadedSet::deleteNeedless)
+                .orElse(UploadedSet::tidy);
+        tidy(save, tidying);
+        // A member that has not heard of it yet may just be bringing its last file.
+        loop.schedule(LAST_FILES_MS, () -> tidy(save, tidying));
+    }
+
+    private void follow(MetaState state, CheckpointRun save) {
+        App app = state.requireApp(save.appId());
+        Running known = running.get(save.appId());
+        if (known == null || known.save.epoch() != save.epoch()) {
+            if (known != null) {
+                onEnded(state, known);
+            }
+            known = new Running(
+                    save,
+                    app.partitionCount(),
+                    STANDSTILL_MS + stores.retryMs(save.provider()).orElse(0));
+            known.writers.pause(save.isPaused(), loop.nowMs());
+            running.put(save.appId(), known);
+        }
+        if (known.isCompleting) {
             return;
         }
-        if (task != null) {
-            await(ask(task.member(), task.id()), answer -> onTaskAnswer(task, answer));
-        } else if (wanted || isDue(state)) {
-            await(askAll(), this::onAnswers);
+        if (known.save.isPaused() != save.isPaused()) {
+            known.save = save;
+            known.writers.pause(save.isPaused(), loop.nowMs());
+            nodes.tell(state.partitionsOf(save.appId()).stream()
+                    .map(Partition::gpid)
+                    .toList());
+        }
+        Optional<String> failure = app.isAvailable() ? known.writers.failure() : Optional.of("the app was dropped");
+        if (failure.isPresent()) {
+            known.isCompleting = true;
+            end(known, failure.get(), 0, 0);
+            return;
+        }
+        List<Partition> partitions = state.partitionsOf(save.appId());
+        List<Gpid> changed = known
+                .writers
+                .choose(partitions.stream().map(Partition::configuration).toList(), nodes::isLive, loop.nowMs())
+                .stream()
+                .map(index -> new Gpid(save.appId(), index))
+                .toList();
+        if (!changed.isEmpty()) {
+            nodes.tell(changed);
+        }
+        List<String> digests = known.writers.written().orElse(null);
+        if (digests != null) {
+            known.isCompleting = true;
+            complete(known, app, digests);
         }
     }
 
-    /** Looks no further until the answer is there, which then is heard on the event loop if this server leads still. */
-    private <T extends @Nullable Object> void await(CompletableFuture<T> answer, Consumer<T> heard) {
-        waiting = true;
-        long of = term;
-        var unused = answer.whenComplete((value, failure) -> loop.execute(() -> {
-            if (of != term) {
-                return;
+    private void complete(Running known, App app, List<String> digests) {
+        CheckpointRun save = known.save;
+        BulkLoadInfo info = new BulkLoadInfo(BulkLoadInfo.UNBOUND, save.appName(), app.partitionCount())
+                .withSavedApp(new SavedApp(save.epoch(), app.maxReplicaCount(), app.envs()));
+        long parentEpoch = CheckpointParents.checkpointOf(leader.state(), save);
+        String clusterId = leader.state().clusterId();
+        storeThreads.apply(save.provider()).execute(() -> {
+            try {
+                List<Manifest> manifests = set(save, clusterId, known.stop).complete(info, digests, parentEpoch);
+                long rows = manifests.stream()
+                        .mapToLong(manifest -> manifest.rows().orElse(0))
+                        .sum();
+                long bytes = manifests.stream().mapToLong(Manifest::totalBytes).sum();
+                loop.execute(() -> end(known, "", rows, bytes));
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn("app {}: checkpoint {} could not be completed", save.appId(), save.epoch(), e);
+                loop.execute(() -> end(known, "it could not be completed: " + e.getMessage(), 0, 0));
+            } catch (Error e) {
+                loop.execute(() -> end(known, "it could not be completed: " + e, 0, 0));
+                throw e;
             }
-            waiting = false;
-            if (failure == null) {
-                heard.accept(value);
-            } else {
-                LOG.info("Nothing is decided about images for now; it is tried again", failure);
-            }
-        }));
-    }
-
-    private boolean isDue(MetaState state) {
-        return CheckpointController.isDue(state.checkpoints(), own.journalBytes(), loop.wallMs(), limits.get());
-    }
-
-    private void onAnswers(Map<HostPort, MemberStanding> answers) {
-        CheckpointController.choose(answers, self, leader.state().checkpoints(), loop.wallMs())
-                .ifPresent(member -> await(give(member), task -> LOG.info("{} writes an image", task.member())));
-    }
-
-    /** Asks that member for an image of the state as it is then. */
-    private CompletableFuture<Task> give(HostPort member) {
-        wanted = false;
-        heardMs = loop.nowMs();
-        return leader.submit((state, wallMs) -> {
-            Checkpoints known = state.checkpoints();
-            if (known.task() != null) {
-                return Decision.reply(known.task());
-            }
-            Task task = new Task(known.lastTask() + 1, member, wallMs);
-            return Decision.record(task, new CheckpointAsked(task.id(), member, wallMs));
         });
     }
 
-    private void onTaskAnswer(Task task, @Nullable MemberStanding answer) {
-        if (answer != null) {
-            heardMs = loop.nowMs();
-        }
-        Ruling ruling =
-                CheckpointController.judge(own.findBegan(task.id()).orElse(null), answer, loop.nowMs() - heardMs);
-        if (ruling instanceof Ruling.Made made) {
-            end(task, new CheckpointMade(task.id(), made.index(), made.digest(), made.bytes(), loop.wallMs()));
-        } else if (ruling instanceof Ruling.GiveUp gone) {
-            LOG.warn("{} makes no image: {}. Another member is asked", task.member(), gone.why());
-            wanted = true;
-            end(task, new CheckpointGivenUp(task.id(), gone.why(), loop.wallMs()));
-        }
+    private UploadedSet set(CheckpointRun save, String clusterId, StopSignal stop) throws SourceException {
+        BlockStore store = stores.require(save.provider());
+        FileSetLocation location = CheckpointDirectory.location(save.root(), save.epoch(), save.appName());
+        return new UploadedSet(store, location, new Patience(store, stop), clusterId);
     }
 
-    private void end(Task task, MetaRecord record) {
-        await(
-                leader.submit((state, wallMs) -> task.equals(state.checkpoints().task())
-                        ? Decision.record(true, record)
-                        : Decision.reply(false)),
-                ended -> LOG.debug("{} ended: {}", task, ended));
-    }
-
-    private CompletableFuture<Map<HostPort, MemberStanding>> askAll() {
-        Map<HostPort, CompletableFuture<@Nullable MemberStanding>> asked = new HashMap<>();
-        others.get().forEach(member -> asked.put(member, ask(member, 0)));
-        asked.put(self, ask(self, 0));
-        return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
-                .thenApply(all -> {
-                    Map<HostPort, MemberStanding> answers = new TreeMap<>();
-                    asked.forEach((member, answer) -> {
-                        MemberStanding standing = answer.join();
-                        if (standing != null) {
-                            answers.put(member, standing);
-                        }
-                    });
-                    return answers;
+    /** Records it, and tries again until that is done: nothing else goes on before. What another leadership has begun is not its concern. */
+    private void end(Running known, String failure, long rows, long bytes) {
+        CheckpointRun save = known.save;
+        if (!isCurrent(known)) {
+            return;
+        }
+        var unused = leader.submit((state, wallMs) -> isCurrent(known)
+                        ? endOf(state, save, leader.clock().laterMs(), failure, rows, bytes)
+                        : Decision.reply(false))
+                .exceptionally(refused -> {
+                    LOG.warn(
+                            "app {}: the end of checkpoint {} is not recorded yet",
+                            save.appId(),
+                            save.epoch(),
+                            refused);
+                    loop.schedule(RETRY_MS, () -> end(known, failure, rows, bytes));
+                    return false;
                 });
     }
 
-    /** Null if it does not answer. Completes on the event loop. */
-    private CompletableFuture<@Nullable MemberStanding> ask(HostPort member, long task) {
-        CompletableFuture<@Nullable MemberStanding> heard = new CompletableFuture<>();
-        if (member.equals(self)) {
-            loop.execute(() -> heard.complete(own.standing(task)));
-            return heard;
-        }
-        var unused = rpc.call(
-                        member,
-                        InternalRpcs.META_CHECKPOINT,
-                        RequestHeader.toServer(ANSWER_MS),
-                        new MetaCheckpointRequest(task))
-                .whenComplete((reply, failure) ->
-                        loop.execute(() -> heard.complete(failure == null ? CheckpointWire.standing(reply) : null)));
-        return heard;
+    @SuppressWarnings("ReferenceEquality") // one of another leadership may be equal
+    private boolean isCurrent(Running known) {
+        return running.get(known.save.appId()) == known;
     }
 
-    // ---- What an operator asks for
+    /** What ends a save if it is still under way. */
+    static Decision<Boolean> endOf(
+            MetaState state, CheckpointRun save, long wallMs, String failure, long rows, long bytes) {
+        boolean isUnderWay = state.findSave(save.appId())
+                .filter(now -> now.epoch() == save.epoch() && now.isUnderWay())
+                .isPresent();
+        return isUnderWay
+                ? Decision.record(
+                        true, new SaveEnded(save.appId(), save.epoch(), Math.max(1, wallMs), failure, rows, bytes))
+                : Decision.reply(false);
+    }
 
-    /** Has an image made now, by that member or whoever suits. From any thread. */
-    CompletableFuture<String> checkpoint(@Nullable HostPort member) {
-        CompletableFuture<String> said = new CompletableFuture<>();
-        loop.execute(() -> {
-            MetaState state = leader.state();
-            Task task = state.checkpoints().task();
-            if (term == 0) {
-                said.complete("this server does not lead");
-            } else if (state.format() < SINCE) {
-                said.complete("the cluster writes format version " + state.format() + ", images begin with " + SINCE);
-            } else if (task != null) {
-                said.complete("");
-            } else if (member == null) {
-                wanted = true;
-                said.complete("");
-            } else if (!member.equals(self) && !others.get().contains(member)) {
-                said.complete(member + " is no meta server of this group: " + self + " and " + others.get() + " are");
-            } else {
-                var unused = give(member)
-                        .whenComplete((given, failure) -> said.complete(failure == null ? "" : failure.getMessage()));
+    private interface Tidying {
+        void tidy(UploadedSet set) throws IOException, SourceException;
+    }
+
+    /** Deletes what nobody needs, once the end is recorded. */
+    private void tidy(CheckpointRun save, Tidying tidying) {
+        String clusterId = leader.state().clusterId();
+        storeThreads.apply(save.provider()).execute(() -> {
+            try {
+                tidying.tidy(set(save, clusterId, closing));
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn(
+                        "app {}: needless files of checkpoint {} could not all be deleted: {}",
+                        save.appId(),
+                        save.epoch(),
+                        e.getMessage());
             }
         });
-        return said;
     }
 
-    /** How all members stand now; those that do not answer are missing. From any thread. */
-    CompletableFuture<Map<HostPort, MemberStanding>> standings() {
-        CompletableFuture<Map<HostPort, MemberStanding>> all = new CompletableFuture<>();
-        loop.execute(() -> {
-            var unused = askAll().thenAccept(all::complete);
-        });
-        return all;
+    @Override
+    public void close() {
+        closing.stop();
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Checkpoints of the meta state: the leader decides when and who, a follower writes the image, the others fetch it, and every
- * member lets go of the journal that two of its images stand for.
+ * Checkpoints of apps, and apps that are restored from them. The leader chooses a secondary of each partition, which writes the
+ * rows; when all have, the description makes their files a file set. A restore is a new app and a load of such a set.
  */
 @NullMarked
 package dev.sluice.meta.checkpoint;

@@ -9,8 +9,8 @@ import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.Save;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.ClusterInfoRequest;
@@ -153,7 +153,7 @@ final class PageState {
         return fields;
     }
 
-    private Map<String, Object> describe(App app, Save save) {
+    private Map<String, Object> describe(App app, CheckpointRun save) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("kind", "checkpoint");
         fields.put("id", save.epoch());

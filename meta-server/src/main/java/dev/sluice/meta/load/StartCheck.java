@@ -13,8 +13,8 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.Save;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +69,7 @@ final class StartCheck {
         if (refusal != null) {
             throw new Refusal(refusal.code(), refusal.hint());
         }
-        if (state.findSave(app.id()).filter(Save::isUnderWay).isPresent()) {
+        if (state.findSave(app.id()).filter(CheckpointRun::isUnderWay).isPresent()) {
             throw new Refusal(
                     ErrorCode.ERR_BUSY,
                     "a checkpoint of app '" + app.name()

@@ -22,9 +22,9 @@ import java.util.Set;
 final class DirectiveFactory {
     private final int minReplicaCount;
     private final LoadDirectives loads;
-    private final SaveOrders saves;
+    private final CheckpointOrders saves;
 
-    DirectiveFactory(int minReplicaCount, LoadDirectives loads, SaveOrders saves) {
+    DirectiveFactory(int minReplicaCount, LoadDirectives loads, CheckpointOrders saves) {
         this.minReplicaCount = minReplicaCount;
         this.loads = loads;
         this.saves = saves;

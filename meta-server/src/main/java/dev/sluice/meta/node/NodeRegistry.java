@@ -68,11 +68,11 @@ public final class NodeRegistry implements StateListener {
     private EventLoop.@Nullable Timer ticking;
 
     public NodeRegistry(EventLoop loop, MetaLeader leader, NodeOptions options, LoadDirectives loads) {
-        this(loop, leader, options, loads, SaveOrders.NONE);
+        this(loop, leader, options, loads, CheckpointOrders.NONE);
     }
 
     public NodeRegistry(
-            EventLoop loop, MetaLeader leader, NodeOptions options, LoadDirectives loads, SaveOrders saves) {
+            EventLoop loop, MetaLeader leader, NodeOptions options, LoadDirectives loads, CheckpointOrders saves) {
         this.loop = loop;
         this.leader = leader;
         this.options = options;

@@ -52,7 +52,7 @@ public record AppCheckpoints(
      *
      * @param last save of the app
      */
-    public OptionalLong dueAtMs(Optional<Save> last) {
+    public OptionalLong dueAtMs(Optional<CheckpointRun> last) {
         if (schedule == null || schedule.isOff()) {
             return OptionalLong.empty();
         }

@@ -22,7 +22,7 @@ public record Checkpoint(
         long endedAtMs,
         boolean isScheduled,
         boolean isGivenUp) {
-    static Checkpoint of(Save save) {
+    static Checkpoint of(CheckpointRun save) {
         return new Checkpoint(
                 save.epoch(),
                 save.provider(),

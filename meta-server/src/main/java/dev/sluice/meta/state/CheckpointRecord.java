@@ -1,39 +1,145 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import dev.sluice.common.HostPort;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** What concerns images of the state. */
+/** What concerns checkpoints of apps. */
 public sealed interface CheckpointRecord extends MetaRecord {
+    /** The format version that brought checkpoints. */
+    int SINCE = 5;
+
+    /** The one from which on the cluster remembers those that it has made, and schedules. */
+    int REMEMBERED_SINCE = 6;
+
+    int appId();
+
     @Override
     default int since() {
-        return 3;
+        return SINCE;
     }
 
-    /** That member is to write an image of the state as it is after the entry in which this stands. */
-    @JsonTypeName("checkpoint_asked")
-    record CheckpointAsked(long task, HostPort member, long atMs) implements CheckpointRecord {
+    /** An app is to be saved; what was known of its last save is forgotten. */
+    @JsonTypeName("save_started")
+    record SaveStarted(CheckpointRun save) implements CheckpointRecord {
+        @Override
+        public int appId() {
+            return save.appId();
+        }
+
+        @Override
+        public int since() {
+            return save.isScheduled() || save.parentEpoch() != 0 ? REMEMBERED_SINCE : SINCE;
+        }
+
         @Override
         public MetaState replayOn(MetaState state) {
-            return state.withCheckpoints(state.checkpoints().asked(new Checkpoints.Task(task, member, atMs)));
+            MetaState begun =
+                    state.withLoads(state.loads().ticked(save.epoch())).withSave(save);
+            return save.isScheduled()
+                    ? begun.withAppCheckpoints(state.checkpointsOf(appId()).takenAt(save.startedAtMs()))
+                    : begun;
         }
     }
 
-    /** The image is there, and its digest is the one that the leader had at that index. */
-    @JsonTypeName("checkpoint_made")
-    record CheckpointMade(long task, long index, long digest, long bytes, long atMs) implements CheckpointRecord {
+    /** There is a checkpoint, or there will be none and {@code failure} says why. If the app is saved anew by now, nothing changes. */
+    @JsonTypeName("save_ended")
+    record SaveEnded(int appId, long epoch, long atMs, String failure, long rows, long bytes)
+            implements CheckpointRecord {
         @Override
         public MetaState replayOn(MetaState state) {
-            return state.withCheckpoints(state.checkpoints().made(task, index, digest, bytes, atMs));
+            return state.findSave(appId)
+                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
+                    .map(save -> save.ended(atMs, failure, rows, bytes))
+                    .map(save -> remember(state.withSave(save), save))
+                    .orElse(state);
         }
     }
 
-    /** There will be no image of that task. */
-    @JsonTypeName("checkpoint_given_up")
-    record CheckpointGivenUp(long task, String why, long atMs) implements CheckpointRecord {
+    /** Once all members do so. */
+    private static MetaState remember(MetaState state, CheckpointRun save) {
+        return save.isComplete() && state.format() >= REMEMBERED_SINCE
+                ? state.withAppCheckpoints(state.checkpointsOf(save.appId()).with(Checkpoint.of(save)))
+                : state;
+    }
+
+    /** What was the last checkpoint of each app until now is the first that is remembered. */
+    static MetaState onFormatRaised(MetaState state, int before) {
+        if (before >= REMEMBERED_SINCE) {
+            return state;
+        }
+        MetaState next = state;
+        for (CheckpointRun save : state.saves()) {
+            next = remember(next, save);
+        }
+        return next;
+    }
+
+    /** A save that is under way stands still, or goes on. */
+    @JsonTypeName("save_paused")
+    record SavePaused(int appId, long epoch, boolean isPaused) implements CheckpointRecord {
+        @Override
+        public int since() {
+            return REMEMBERED_SINCE;
+        }
+
         @Override
         public MetaState replayOn(MetaState state) {
-            return state.withCheckpoints(state.checkpoints().givenUp(task, why, atMs));
+            return state.findSave(appId)
+                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
+                    .map(save -> state.withSave(save.paused(isPaused)))
+                    .orElse(state);
+        }
+    }
+
+    /** Checkpoints of an app are written by themselves from here on; null: they are not. */
+    @JsonTypeName("schedule_set")
+    record ScheduleSet(int appId, @Nullable Schedule schedule) implements CheckpointRecord {
+        @Override
+        public int since() {
+            return schedule != null && schedule.fullEveryMs() > 0 ? Schedule.FULL_SINCE : REMEMBERED_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withAppCheckpoints(state.checkpointsOf(appId).withSchedule(schedule));
+        }
+    }
+
+    /** The files of these checkpoints are deleted from here on: nobody may begin to read them. */
+    @JsonTypeName("saves_given_up")
+    record SavesGivenUp(int appId, List<Long> epochs) implements CheckpointRecord {
+        public SavesGivenUp {
+            epochs = List.copyOf(epochs);
+        }
+
+        @Override
+        public int since() {
+            return REMEMBERED_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withAppCheckpoints(state.checkpointsOf(appId).givenUp(Set.copyOf(epochs)));
+        }
+    }
+
+    /** Nothing is left of these checkpoints. */
+    @JsonTypeName("saves_deleted")
+    record SavesDeleted(int appId, List<Long> epochs) implements CheckpointRecord {
+        public SavesDeleted {
+            epochs = List.copyOf(epochs);
+        }
+
+        @Override
+        public int since() {
+            return REMEMBERED_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withAppCheckpoints(state.checkpointsOf(appId).without(Set.copyOf(epochs)));
         }
     }
 }

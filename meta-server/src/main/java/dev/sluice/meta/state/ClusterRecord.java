@@ -46,7 +46,7 @@ public sealed interface ClusterRecord extends MetaRecord {
                 throw new IllegalArgumentException("format version " + format + " after " + state.format()
                         + ": this server reads up to " + Formats.NEWEST);
             }
-            return SaveRecord.onFormatRaised(state.withFormat(format), state.format());
+            return CheckpointRecord.onFormatRaised(state.withFormat(format), state.format());
         }
     }
 

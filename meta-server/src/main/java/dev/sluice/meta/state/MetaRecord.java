@@ -12,7 +12,7 @@ import dev.sluice.common.rpc.Formats;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "record")
 public sealed interface MetaRecord
-        permits ClusterRecord, AppRecord, PartitionRecord, NodeRecord, LoadRecord, SaveRecord, CheckpointRecord {
+        permits ClusterRecord, AppRecord, PartitionRecord, NodeRecord, LoadRecord, CheckpointRecord, ImageRecord {
     /** Returns the state after this record. */
     MetaState replayOn(MetaState state);
 

@@ -41,7 +41,7 @@ public final class MetaState {
                     TreePMap.empty(),
                     TreePMap.empty(),
                     Formats.FIRST,
-                    Checkpoints.NONE,
+                    MetaImages.NONE,
                     0)
             .done();
 
@@ -54,10 +54,10 @@ public final class MetaState {
     private final int lastAppId;
     private final FormerApps formerApps;
     private final Loads loads;
-    private final PSortedMap<Integer, Save> saves;
+    private final PSortedMap<Integer, CheckpointRun> saves;
     private final PSortedMap<Integer, AppCheckpoints> appCheckpoints;
     private final int format;
-    private final Checkpoints checkpoints;
+    private final MetaImages checkpoints;
     private final long digest;
 
     MetaState(StateDraft draft) {
@@ -197,11 +197,11 @@ public final class MetaState {
     }
 
     /** The last save of each app, under way or ended. */
-    public Collection<Save> saves() {
+    public Collection<CheckpointRun> saves() {
         return saves.values();
     }
 
-    public Optional<Save> findSave(int appId) {
+    public Optional<CheckpointRun> findSave(int appId) {
         return Optional.ofNullable(saves.get(appId));
     }
 
@@ -233,7 +233,7 @@ public final class MetaState {
     }
 
     /** What the group knows of the images of its state. */
-    public Checkpoints checkpoints() {
+    public MetaImages checkpoints() {
         return checkpoints;
     }
 
@@ -264,13 +264,13 @@ public final class MetaState {
         return next.done();
     }
 
-    MetaState withCheckpoints(Checkpoints changed) {
+    MetaState withCheckpoints(MetaImages changed) {
         StateDraft next = draft();
         next.checkpoints = changed;
         next.moveDigest(
                 "checkpoints",
-                checkpoints.equals(Checkpoints.NONE) ? null : checkpoints,
-                changed.equals(Checkpoints.NONE) ? null : changed);
+                checkpoints.equals(MetaImages.NONE) ? null : checkpoints,
+                changed.equals(MetaImages.NONE) ? null : changed);
         return next.done();
     }
 
@@ -383,7 +383,7 @@ public final class MetaState {
         return next.done();
     }
 
-    MetaState withSave(Save save) {
+    MetaState withSave(CheckpointRun save) {
         StateDraft next = draft();
         next.saves = saves.plus(save.appId(), save);
         next.moveDigest("save", saves.get(save.appId()), save);

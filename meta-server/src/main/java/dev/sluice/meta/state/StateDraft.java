@@ -18,10 +18,10 @@ final class StateDraft {
     int lastAppId;
     FormerApps formerApps;
     Loads loads;
-    PSortedMap<Integer, Save> saves;
+    PSortedMap<Integer, CheckpointRun> saves;
     PSortedMap<Integer, AppCheckpoints> appCheckpoints;
     int format;
-    Checkpoints checkpoints;
+    MetaImages checkpoints;
     long digest;
 
     StateDraft(
@@ -34,10 +34,10 @@ final class StateDraft {
             int lastAppId,
             FormerApps formerApps,
             Loads loads,
-            PSortedMap<Integer, Save> saves,
+            PSortedMap<Integer, CheckpointRun> saves,
             PSortedMap<Integer, AppCheckpoints> appCheckpoints,
             int format,
-            Checkpoints checkpoints,
+            MetaImages checkpoints,
             long digest) {
         this.clusterId = clusterId;
         this.functionLevel = functionLevel;

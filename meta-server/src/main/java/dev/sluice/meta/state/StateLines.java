@@ -74,7 +74,7 @@ public final class StateLines {
                 write(new LoadPartitionPart(partition), sink);
             }
         }
-        for (Save save : state.saves()) {
+        for (CheckpointRun save : state.saves()) {
             write(new SavePart(save), sink);
         }
         for (AppCheckpoints each : state.appCheckpoints()) {
@@ -115,7 +115,7 @@ public final class StateLines {
             draft.nodes = draft.nodes.plus(node.address(), node);
             draft.moveDigest("node", null, node);
         } else if (part instanceof SavePart next) {
-            Save save = next.save();
+            CheckpointRun save = next.save();
             draft.saves = draft.saves.plus(save.appId(), save);
             draft.moveDigest("save", null, save);
         } else if (part instanceof AppCheckpointsPart next) {

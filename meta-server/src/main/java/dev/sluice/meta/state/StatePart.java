@@ -18,7 +18,7 @@ sealed interface StatePart {
             FormerApps formerApps,
             long lastTick,
             int format,
-            Checkpoints checkpoints)
+            MetaImages checkpoints)
             implements StatePart {}
 
     @JsonTypeName("app")
@@ -39,7 +39,7 @@ sealed interface StatePart {
     record LoadPartitionPart(PartitionLoad partition) implements StatePart {}
 
     @JsonTypeName("save")
-    record SavePart(Save save) implements StatePart {}
+    record SavePart(CheckpointRun save) implements StatePart {}
 
     @JsonTypeName("app_checkpoints")
     record AppCheckpointsPart(AppCheckpoints checkpoints) implements StatePart {}

@@ -16,10 +16,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.load.StartCheck.Refusal;
 import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.CheckpointRecord;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.Save;
-import dev.sluice.meta.state.SaveRecord;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -77,9 +77,10 @@ class StartRefusalsTest {
         MetaState saved = withOrders(Map.of())
                 .replay(List.of(
                         new ClusterRecord.FormatRaised(6),
-                        new SaveRecord.SaveStarted(Save.begun(1, 7, "local", "r", "r/7/orders", "orders", 7)),
-                        new SaveRecord.SaveEnded(1, 7, 8, "", 0, 0)));
-        MetaState givenUp = saved.replay(List.of(new SaveRecord.SavesGivenUp(1, List.of(7L))));
+                        new CheckpointRecord.SaveStarted(
+                                CheckpointRun.begun(1, 7, "local", "r", "r/7/orders", "orders", 7)),
+                        new CheckpointRecord.SaveEnded(1, 7, 8, "", 0, 0)));
+        MetaState givenUp = saved.replay(List.of(new CheckpointRecord.SavesGivenUp(1, List.of(7L))));
         StartCheck check = StartCheck.of(saved, request("7"));
         LoadOptions options = new LoadOptions("full", 2, 3, () -> 4);
         LoadSource source = new LoadSource("local", "r", "7", "orders");

@@ -65,18 +65,18 @@ class JournalEntryTest {
             new AppRecord.AppExpired(1),
             new ClusterRecord.ClusterRebuilt(1000),
             new ClusterRecord.FormatRaised(2),
-            new CheckpointRecord.CheckpointAsked(1, N1, 4000),
-            new CheckpointRecord.CheckpointGivenUp(1, "its disk is full", 4100),
-            new CheckpointRecord.CheckpointAsked(2, N2, 4200),
-            new CheckpointRecord.CheckpointMade(2, 77, -5, 1000, 4300),
+            new ImageRecord.CheckpointAsked(1, N1, 4000),
+            new ImageRecord.CheckpointGivenUp(1, "its disk is full", 4100),
+            new ImageRecord.CheckpointAsked(2, N2, 4200),
+            new ImageRecord.CheckpointMade(2, 77, -5, 1000, 4300),
             new LoadRecord.LoadChanged(
                     1, 1, new LoadChange.SomeManifestsPinned(1, List.of(new ManifestPin("d2", 0, 0, true)))),
             new AppRecord.AppCreated(1001, "users", "pegasus", 1, 3, new TreeMap<>(), true, false, 5000),
-            new SaveRecord.SaveStarted(
-                    Save.begun(1001, 5100, "local", "backups", "/backups/5100/users", "users", 5100)),
-            new SaveRecord.SaveEnded(1001, 5100, 5200, "", 7, 700),
+            new CheckpointRecord.SaveStarted(
+                    CheckpointRun.begun(1001, 5100, "local", "backups", "/backups/5100/users", "users", 5100)),
+            new CheckpointRecord.SaveEnded(1001, 5100, 5200, "", 7, 700),
             new ClusterRecord.FormatRaised(6),
-            new SaveRecord.ScheduleSet(
+            new CheckpointRecord.ScheduleSet(
                     1001,
                     new Schedule(
                             "local",
@@ -88,20 +88,22 @@ class JournalEntryTest {
                             1000,
                             false,
                             "")),
-            new SaveRecord.SaveStarted(Save.begun(1001, 5400, "local", "backups", "/backups/5400/users", "users", 5400)
-                    .scheduled()),
-            new SaveRecord.SavePaused(1001, 5400, true),
-            new SaveRecord.SaveEnded(1001, 5400, 5500, "", 7, 700),
-            new SaveRecord.SavesGivenUp(1001, List.of(5100L)),
-            new SaveRecord.SavesDeleted(1001, List.of(5100L)),
-            new SaveRecord.ScheduleSet(1001, null),
-            new SaveRecord.SaveStarted(Save.begun(1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
-                    .onTopOf(new AppCheckpoints(
-                            1001,
-                            List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false)),
-                            null,
-                            0))),
-            new SaveRecord.SaveEnded(1001, 5600, 5700, "the store is full", 0, 0),
+            new CheckpointRecord.SaveStarted(
+                    CheckpointRun.begun(1001, 5400, "local", "backups", "/backups/5400/users", "users", 5400)
+                            .scheduled()),
+            new CheckpointRecord.SavePaused(1001, 5400, true),
+            new CheckpointRecord.SaveEnded(1001, 5400, 5500, "", 7, 700),
+            new CheckpointRecord.SavesGivenUp(1001, List.of(5100L)),
+            new CheckpointRecord.SavesDeleted(1001, List.of(5100L)),
+            new CheckpointRecord.ScheduleSet(1001, null),
+            new CheckpointRecord.SaveStarted(
+                    CheckpointRun.begun(1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
+                            .onTopOf(new AppCheckpoints(
+                                    1001,
+                                    List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false)),
+                                    null,
+                                    0))),
+            new CheckpointRecord.SaveEnded(1001, 5600, 5700, "the store is full", 0, 0),
             new LoadRecord.LoadStarted(new LoadPlan(
                     5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800)),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Pausing())),
@@ -112,7 +114,7 @@ class JournalEntryTest {
                     5800,
                     new LoadChange.Moved(new AppPhase.CleaningUp(
                             BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst"), 5900))),
-            new SaveRecord.ScheduleSet(
+            new CheckpointRecord.ScheduleSet(
                     1001,
                     new Schedule(
                             "local",

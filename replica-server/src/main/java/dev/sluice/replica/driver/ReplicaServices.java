@@ -4,6 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionTurns;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
@@ -12,7 +13,6 @@ import dev.sluice.replica.learn.CheckpointFetch;
 import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.save.NodeSaves;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -45,7 +45,7 @@ public record ReplicaServices(
         RpcClient rpc,
         Function<Path, Executor> maintenance,
         CompactionTurns compactions,
-        NodeSaves saves,
+        NodeCheckpoints saves,
         NodeScrubs scrubs,
         Corruptions corruptions,
         CheckpointShelf shelf,

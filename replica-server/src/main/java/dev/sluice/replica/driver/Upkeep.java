@@ -2,6 +2,7 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.checkpoint.PartitionCheckpoint;
 import dev.sluice.replica.compaction.AutomaticCompaction;
 import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
@@ -9,7 +10,6 @@ import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.RoleName;
-import dev.sluice.replica.save.PartitionSave;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.SaveOrder;
 import java.util.concurrent.Executor;
@@ -32,7 +32,7 @@ final class Upkeep {
     private final KeptGenerations keptGenerations;
     private final ManualCompaction compaction;
     private final AutomaticCompaction automaticCompaction;
-    private final PartitionSave save;
+    private final PartitionCheckpoint save;
     private final Scrub scrub;
     private long damageCheckAtMs;
 
@@ -77,7 +77,7 @@ final class Upkeep {
                 .release();
         this.compaction = new ManualCompaction(
                 gpid, loop, services.compactions(), space, services.settings().compaction(), onNews);
-        this.save = new PartitionSave(gpid, loop, directory.save(), services.saves(), clock, onNews);
+        this.save = new PartitionCheckpoint(gpid, loop, directory.save(), services.saves(), clock, onNews);
         this.automaticCompaction = new AutomaticCompaction(gpid, loop, maintenance, services.compactions(), space);
     }
 
@@ -89,7 +89,7 @@ final class Upkeep {
         return scrub;
     }
 
-    PartitionSave save() {
+    PartitionCheckpoint save() {
         return save;
     }
 

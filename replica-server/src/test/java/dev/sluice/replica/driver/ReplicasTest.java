@@ -15,6 +15,7 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionTurns;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
@@ -27,7 +28,6 @@ import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.save.NodeSaves;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -261,8 +261,8 @@ final class ReplicasTest {
     }
 
     /** Of a node whose stores do not work. */
-    static NodeSaves noSaves(Clock clock) {
-        return new NodeSaves(
+    static NodeCheckpoints noSaves(Clock clock) {
+        return new NodeCheckpoints(
                 new BlockStores(List.of()),
                 TransferThrottle.unlimited(clock),
                 clock,

@@ -1,0 +1,214 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.BlockStores.Place;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.leader.Command;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRecord;
+import dev.sluice.meta.state.CheckpointRecord.SavePaused;
+import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.BackupChangeResponse;
+import dev.sluice.wire.admin.CancelBackupAppRequest;
+import dev.sluice.wire.admin.CancelBackupAppResponse;
+import dev.sluice.wire.admin.PauseBackupAppRequest;
+import dev.sluice.wire.admin.QueryBackupStatusRequest;
+import dev.sluice.wire.admin.QueryBackupStatusResponse;
+import dev.sluice.wire.admin.StartBackupAppRequest;
+import dev.sluice.wire.admin.StartBackupAppResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Answers what clients want of checkpoints: start, query, pause, cancel. In the words of Pegasus' backups, as far as it has them. */
+public final class CheckpointHandlers {
+    private static final String COMPLETING = "all partitions are written, it ends within moments";
+
+    private final MetaLeader leader;
+    private final BlockStores stores;
+    private final Function<String, ? extends Executor> storeThreads;
+    private final CheckpointDriver driver;
+
+    /** @param storeThreads run what waits for the store of that name */
+    public CheckpointHandlers(
+            MetaLeader leader,
+            BlockStores stores,
+            Function<String, ? extends Executor> storeThreads,
+            CheckpointDriver driver) {
+        this.leader = leader;
+        this.stores = stores;
+        this.storeThreads = storeThreads;
+        this.driver = driver;
+    }
+
+    /** Adds the handlers to a server's table. */
+    public void register(LeaderGate gate) {
+        gate.begin(AdminRpcs.START_BACKUP_APP, this::start, error -> started(error, ""))
+                .look(AdminRpcs.QUERY_BACKUP_STATUS, this::query, error -> queried(error, ""))
+                .write(AdminRpcs.CANCEL_BACKUP_APP, this::cancel, error -> canceled(error, ""))
+                .write(AdminRpcs.PAUSE_BACKUP_APP, this::pause, error -> changed(error, ""));
+    }
+
+    private static StartBackupAppResponse started(ErrorCode code, String hint) {
+        return new StartBackupAppResponse().setErr(Wire.error(code)).setHintMessage(hint);
+    }
+
+    private static QueryBackupStatusResponse queried(ErrorCode code, String hint) {
+        return new QueryBackupStatusResponse().setErr(Wire.error(code)).setHintMessage(hint);
+    }
+
+    private static CancelBackupAppResponse canceled(ErrorCode code, String hint) {
+        return new CancelBackupAppResponse().setErr(Wire.error(code)).setHintMessage(hint);
+    }
+
+    static BackupChangeResponse changed(ErrorCode code, String hint) {
+        return new BackupChangeResponse().setErr(Wire.error(code)).setHintMessage(hint);
+    }
+
+    /** The store that a request names, by section and path or by a place; looks whether it answers. Blocks. */
+    static Place place(BlockStores stores, @Nullable String place, @Nullable String provider, @Nullable String path)
+            throws SourceException, BlockStoreException {
+        Place found = place != null && !place.isEmpty()
+                ? stores.find(place)
+                : new Place(String.valueOf(provider), path == null || path.isEmpty() ? "/" : path);
+        var unused = stores.require(found.provider()).list(found.path());
+        return found;
+    }
+
+    private record Target(Place place, BlockStore store) {}
+
+    private CompletableFuture<StartBackupAppResponse> start(StartBackupAppRequest request) {
+        return StoreQuestion.ask(
+                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderType()),
+                () -> {
+                    Place place = place(stores, request.getPlace(), request.getProviderType(), request.getBackupPath());
+                    return new Target(place, stores.require(place.provider()));
+                },
+                target -> leader.submit((state, wallMs) ->
+                        decide(state, leader.clock().laterMs(), request, target.place, target.store)),
+                CheckpointHandlers::started);
+    }
+
+    private static Decision<StartBackupAppResponse> decide(
+            MetaState state, long wallMs, StartBackupAppRequest request, Place place, BlockStore store) {
+        App app = find(state, request.getAppName(), request.getAppId()).orElse(null);
+        if (app == null) {
+            return Decision.reply(
+                    started(ErrorCode.ERR_INVALID_STATE, unknown(request.getAppName(), request.getAppId())));
+        }
+        Optional<String> refusal = CheckpointStartCheck.refusal(state, app);
+        if (refusal.isPresent()) {
+            return Decision.reply(started(ErrorCode.ERR_INVALID_STATE, refusal.get()));
+        }
+        long epoch = state.loads().nextTick(wallMs);
+        FileSetLocation location;
+        try {
+            location = FileSetLocation.parse(place.path(), Long.toString(epoch), app.name());
+        } catch (SourceException e) {
+            return Decision.reply(started(ErrorCode.ERR_INVALID_PARAMETERS, String.valueOf(e.getMessage())));
+        }
+        CheckpointRun save = CheckpointRun.begun(
+                app.id(),
+                epoch,
+                place.provider(),
+                location.root(),
+                store.describe(location.directory()),
+                app.name(),
+                wallMs);
+        return Decision.record(
+                started(ErrorCode.ERR_OK, "").setBackupId(epoch),
+                new SaveStarted(request.isFull() ? save : CheckpointParents.choose(state, save)));
+    }
+
+    /** Why there are no checkpoints yet, in a cluster that is being upgraded. */
+    static Optional<String> findOldFormat(MetaState state) {
+        return findOldFormat(state, CheckpointRecord.SINCE, "checkpoints");
+    }
+
+    /** The same of something that began with that version. */
+    static Optional<String> findOldFormat(MetaState state, int since, String what) {
+        return state.format() >= since
+                ? Optional.empty()
+                : Optional.of("the cluster writes format version " + state.format() + ", " + what + " began with "
+                        + since
+                        + ": a new cluster gets there within seconds, an older one when all servers are upgraded (cluster_info"
+                        + " says what it waits for)");
+    }
+
+    static Optional<App> find(MetaState state, @Nullable String name, int id) {
+        return name != null && !name.isEmpty()
+                ? state.findApp(name)
+                : state.findApp(id).filter(App::isAvailable);
+    }
+
+    private static String unknown(@Nullable String name, int id) {
+        return "there is no app " + (name == null || name.isEmpty() ? Integer.toString(id) : "'" + name + "'");
+    }
+
+    private QueryBackupStatusResponse query(MetaState state, QueryBackupStatusRequest request) {
+        CheckpointRun save = find(state, request.getAppName(), request.getAppId())
+                .flatMap(app -> state.findSave(app.id()))
+                .filter(found -> !request.isSetBackupId() || found.epoch() == request.getBackupId())
+                .orElse(null);
+        if (save == null) {
+            return queried(ErrorCode.ERR_INVALID_PARAMETERS, "Backup not found, please check app_id or backup_id.");
+        }
+        return queried(ErrorCode.ERR_OK, "").setBackupItems(List.of(driver.describe(state, save)));
+    }
+
+    private static Optional<CheckpointRun> findUnderWay(MetaState state, String appName) {
+        return state.findApp(appName).flatMap(app -> state.findSave(app.id())).filter(CheckpointRun::isUnderWay);
+    }
+
+    private static String noneUnderWay(String appName) {
+        return "no checkpoint of app '" + appName + "' is being written";
+    }
+
+    private Command<CancelBackupAppResponse> cancel(CancelBackupAppRequest request) {
+        return (state, wallMs) -> {
+            CheckpointRun save = findUnderWay(state, request.getAppName()).orElse(null);
+            if (save == null) {
+                return Decision.reply(canceled(ErrorCode.ERR_INACTIVE_STATE, noneUnderWay(request.getAppName())));
+            }
+            if (driver.isCompleting(save)) {
+                return Decision.reply(canceled(ErrorCode.ERR_INVALID_STATE, COMPLETING));
+            }
+            return new Decision<>(
+                    canceled(ErrorCode.ERR_OK, ""),
+                    CheckpointDriver.endOf(state, save, wallMs, CheckpointRun.CANCELED, 0, 0)
+                            .records());
+        };
+    }
+
+    private Command<BackupChangeResponse> pause(PauseBackupAppRequest request) {
+        return (state, wallMs) -> {
+            CheckpointRun save = findUnderWay(state, request.getAppName()).orElse(null);
+            if (save == null) {
+                return Decision.reply(changed(ErrorCode.ERR_INACTIVE_STATE, noneUnderWay(request.getAppName())));
+            }
+            Optional<String> tooOld = findOldFormat(state, CheckpointRecord.REMEMBERED_SINCE, "pauses of checkpoints");
+            if (tooOld.isPresent()) {
+                return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
+            }
+            if (driver.isCompleting(save)) {
+                return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, COMPLETING));
+            }
+            return Decision.record(
+                    changed(ErrorCode.ERR_OK, ""), new SavePaused(save.appId(), save.epoch(), !request.isGoesOn()));
+        };
+    }
+}

@@ -1,0 +1,88 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.admin.BackupPartition;
+import dev.sluice.wire.internal.SavePhase;
+import dev.sluice.wire.internal.SaveReport;
+import java.util.List;
+import java.util.Locale;
+
+/** How far the making of a checkpoint is, and what it waits for, in the words of clients. */
+final class CheckpointView {
+    /** A writer that gets no further for so long is worth a word. */
+    private static final long SLOW_MS = 10_000;
+
+    private CheckpointView() {}
+
+    /** What is recorded of it. */
+    static BackupItem of(MetaState state, CheckpointRun save) {
+        return new BackupItem()
+                .setBackupId(save.epoch())
+                .setAppName(state.requireApp(save.appId()).name())
+                .setProviderType(save.provider())
+                .setBackupPath(save.root())
+                .setStartTimeMs(save.startedAtMs())
+                .setEndTimeMs(save.endedAtMs())
+                .setIsBackupFailed(!save.failure().isEmpty())
+                .setMessage(save.failure())
+                .setPlace(save.place())
+                .setRows(save.rows())
+                .setBytes(save.bytes())
+                .setPaused(save.isPaused());
+    }
+
+    /** The same with what the writers say. */
+    static BackupItem with(BackupItem item, CheckpointRun save, Writers writers, long nowMs) {
+        List<BackupPartition> partitions = writers.all().stream()
+                .map(partition -> describe(save, partition, nowMs))
+                .toList();
+        item.setPartitions(partitions)
+                .setRows(writers.sum(SaveReport::getRowsDone))
+                .setRowsTotal(writers.sum(report -> Math.max(report.getRowsDone(), report.getRowsTotal())))
+                .setBytes(writers.sum(SaveReport::getBytesDone))
+                .setBytesPerSecond(writers.bytesPerSecond());
+        writers.secondsLeft().ifPresent(item::setSecondsLeft);
+        return item;
+    }
+
+    private static BackupPartition describe(CheckpointRun save, Writers.Partition partition, long nowMs) {
+        BackupPartition described = new BackupPartition().setMessage(partition.failure());
+        HostPort writer = partition.writer();
+        SaveReport last = partition.last();
+        if (writer == null) {
+            return described.setState("no member lives").setWaitsFor("a member that lives");
+        }
+        described.setWriter(writer.toString());
+        if (save.isPaused() && partition.digest().isEmpty()) {
+            return described.setState("paused").setWaitsFor("resume_checkpoint");
+        }
+        if (last == null) {
+            return described.setState("asked").setWaitsFor("the first word of " + writer);
+        }
+        return described
+                .setState(last.getPhase().name().toLowerCase(Locale.ROOT))
+                .setRows(last.getRowsDone())
+                .setRowsTotal(Math.max(last.getRowsDone(), last.getRowsTotal()))
+                .setBytes(last.getBytesDone())
+                .setBytesPerSecond(partition.bytesPerSecond())
+                .setWaitsFor(waitsFor(writer, last, nowMs - partition.movedAtMs()));
+    }
+
+    private static String waitsFor(HostPort writer, SaveReport last, long stoodMs) {
+        if (last.getPhase() == SavePhase.WAITING) {
+            return "its turn on " + writer + " (max_concurrent_checkpoint_count)";
+        }
+        if (last.getPhase() != SavePhase.WRITING) {
+            return "";
+        }
+        if (stoodMs > SLOW_MS) {
+            return "the store or the disk of " + writer + ", for " + stoodMs / 1000 + " s";
+        }
+        return last.getRowsDone() == 0 && last.getBytesTakenOver() > 0
+                ? "the store, which copies what has not changed: " + last.getBytesTakenOver() + " bytes by now"
+                : "";
+    }
+}

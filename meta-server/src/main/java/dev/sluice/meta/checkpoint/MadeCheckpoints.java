@@ -1,0 +1,77 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.build.UploadedSet;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.verify.StoredFileVerifier;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.meta.state.Checkpoint;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The files of checkpoints that the cluster remembers. Everything here blocks. */
+record MadeCheckpoints(BlockStores stores, StopSignal stop) {
+    private static final Logger LOG = LoggerFactory.getLogger(MadeCheckpoints.class);
+
+    private static FileSetLocation location(Checkpoint checkpoint) {
+        return CheckpointDirectory.location(checkpoint.root(), checkpoint.epoch(), checkpoint.appName());
+    }
+
+    /**
+     * The epoch of the first checkpoint whose content is intact; 0 if none is. Where checkpoints share files, the others are verified
+     * too.
+     *
+     * @param damage epochs of corrupt checkpoints with the reason; updated with the findings
+     */
+    long firstIntact(List<Checkpoint> checkpoints, TransferThrottle throttle, Map<Long, String> damage)
+            throws StoppedException {
+        CheckpointVerifier verifier = new CheckpointVerifier(new StoredFileVerifier(throttle, stop));
+        long first = 0;
+        for (Checkpoint checkpoint : checkpoints) {
+            if (first != 0 && !verifier.sharesFiles()) {
+                break;
+            }
+            try {
+                verifier.verify(new FileSetSource(stores.require(checkpoint.provider()), location(checkpoint)));
+                damage.remove(checkpoint.epoch());
+                first = first == 0 ? checkpoint.epoch() : first;
+            } catch (SourceException e) {
+                LOG.warn("checkpoint {} failed verification: {}", checkpoint.epoch(), e.getMessage());
+                if (e.code() == ErrorCode.ERR_CORRUPTION) {
+                    damage.put(checkpoint.epoch(), String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        return first;
+    }
+
+    /** Deletes one, the description first, so that what is left of it after a crash looks like none. Fails unless nothing is left. */
+    void delete(Checkpoint checkpoint) throws IOException, SourceException {
+        BlockStore store = stores.require(checkpoint.provider());
+        FileSetLocation location = location(checkpoint);
+        new UploadedSet(store, location, new Patience(store, stop)).delete();
+        List<String> left = new ArrayList<>();
+        for (String name : store.list(location.directory())) {
+            // A directory may stay behind, for a file that somebody was writing when it died.
+            if (name.matches("[0-9]+")
+                    && !store.list(location.directory() + "/" + name).isEmpty()) {
+                left.add(name);
+            }
+        }
+        if (!left.isEmpty()) {
+            throw new IOException(store.describe(location.directory()) + " still has partitions " + left);
+        }
+    }
+}

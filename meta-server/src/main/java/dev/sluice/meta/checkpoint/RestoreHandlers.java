@@ -1,0 +1,266 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.BlockStores.Place;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.admin.StateLimits;
+import dev.sluice.meta.epoch.EpochEnvs;
+import dev.sluice.meta.leader.Command;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.LoadOptions;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
+import dev.sluice.meta.state.LoadRecord.LoadStarted;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.CreateAppOptions;
+import dev.sluice.wire.admin.CreateAppRequest;
+import dev.sluice.wire.admin.CreateAppResponse;
+import dev.sluice.wire.admin.QueryRestoreRequest;
+import dev.sluice.wire.admin.QueryRestoreResponse;
+import dev.sluice.wire.admin.StartRestoreRequest;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Makes an app of a checkpoint: a new one, and a load of the file set, in one entry of the journal. Until the load has succeeded
+ * the app denies clients, see {@link RestoredApps}.
+ */
+public final class RestoreHandlers {
+    private static final String APP_TYPE = "pegasus";
+    private static final int REPLICAS_DEFAULT = 3;
+    /** Manifests that are read before the start is answered. */
+    private static final int LOOKED_AT_MAX = 32;
+
+    private final MetaLeader leader;
+    private final BlockStores stores;
+    private final Function<String, ? extends Executor> storeThreads;
+    private final LoadOptions loadOptions;
+    private final Function<CreateAppRequest, Command<CreateAppResponse>> creation;
+    private final Function<AppLoad, List<Integer>> progress;
+
+    /**
+     * Handlers of a server.
+     *
+     * @param storeThreads run what waits for the store of that name
+     * @param creation decides on new apps
+     * @param progress of a load that is under way, by partition, in percent
+     */
+    public RestoreHandlers(
+            MetaLeader leader,
+            BlockStores stores,
+            Function<String, ? extends Executor> storeThreads,
+            LoadOptions loadOptions,
+            Function<CreateAppRequest, Command<CreateAppResponse>> creation,
+            Function<AppLoad, List<Integer>> progress) {
+        this.leader = leader;
+        this.stores = stores;
+        this.storeThreads = storeThreads;
+        this.loadOptions = loadOptions;
+        this.creation = creation;
+        this.progress = progress;
+    }
+
+    /**
+     * Adds the handlers to a server's table.
+     *
+     * @param afterRegistration the gate for requests that count live nodes
+     */
+    public void register(LeaderGate gate, LeaderGate afterRegistration) {
+        afterRegistration.begin(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
+        gate.look(AdminRpcs.QUERY_RESTORE_STATUS, this::query, RestoreHandlers::notQueried);
+    }
+
+    private static CreateAppResponse refused(ErrorCode code, String hint) {
+        CreateAppResponse response =
+                new CreateAppResponse().setErr(Wire.error(code)).setAppid(-1);
+        return hint.isEmpty() ? response : response.setHintMessage(hint);
+    }
+
+    private static QueryRestoreResponse notQueried(ErrorCode code) {
+        return new QueryRestoreResponse()
+                .setErr(Wire.error(code))
+                .setRestoreStatus(List.of())
+                .setRestoreProgress(List.of());
+    }
+
+    /**
+     * A set that is there.
+     *
+     * @param info what its description says
+     * @param hasMarks deletion marks may be among its rows
+     */
+    private record Found(LoadSource source, BulkLoadInfo info, boolean hasMarks) {}
+
+    private CompletableFuture<CreateAppResponse> start(StartRestoreRequest request) {
+        return StoreQuestion.ask(
+                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderName()),
+                () -> find(request),
+                found -> leader.submit((state, wallMs) -> decide(state, wallMs, request, found)),
+                RestoreHandlers::refused);
+    }
+
+    /** Blocks. */
+    private Found find(StartRestoreRequest request) throws SourceException, BlockStoreException {
+        Place place = CheckpointHandlers.place(
+                stores, request.getPlace(), request.getProviderName(), request.getRestorePath());
+        BlockStore store = stores.require(place.provider());
+        FileSetLocation location =
+                new CheckpointDirectory(store, place.path()).find(request.getTimeStamp(), request.getAppName());
+        FileSetSource set = new FileSetSource(store, location);
+        BulkLoadInfo info = set.readInfo();
+        // The id of an app that does not exist yet: only a set for any app fits.
+        info.requireFits(location.infoPath(), Integer.MAX_VALUE, info.partitionCount());
+        return new Found(
+                new LoadSource(place.provider(), location.root(), location.cluster(), location.app()),
+                info,
+                mayHaveMarks(set, info));
+    }
+
+    /**
+     * Deletion marks are right only where no rows are below them, so they need a new generation in each replica. A load without them goes
+     * into the empty app as it is, which is quicker. Where there are many partitions that makes no difference.
+     */
+    private static boolean mayHaveMarks(FileSetSource set, BulkLoadInfo info) throws SourceException {
+        boolean found = info.partitionCount() > LOOKED_AT_MAX;
+        for (int index = 0; index < info.partitionCount() && !found; index++) {
+            found = set.readManifest(info, index).hasDeletionMarks();
+        }
+        return found;
+    }
+
+    private Decision<CreateAppResponse> decide(MetaState state, long wallMs, StartRestoreRequest request, Found found) {
+        Optional<String> tooOld = CheckpointHandlers.findOldFormat(state);
+        if (tooOld.isPresent()) {
+            return Decision.reply(refused(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
+        }
+        if (state.isGivenUp(found.source)) {
+            return Decision.reply(refused(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND, "checkpoint " + found.source.cluster() + " is being deleted"));
+        }
+        String name = request.getNewAppName().isEmpty() ? found.info.appName() : request.getNewAppName();
+        App failed = state.findApp(name)
+                .filter(app -> RestoredApps.isToBeRestoredAgain(state, app))
+                .filter(app -> app.partitionCount() == found.info.partitionCount())
+                .orElse(null);
+        if (failed != null) {
+            Optional<String> full = StateLimits.findProblemOfEnvs(state, failed, envs(found.info));
+            if (full.isPresent()) {
+                return Decision.reply(refused(ErrorCode.ERR_INVALID_PARAMETERS, full.get()));
+            }
+            return Decision.record(
+                    refused(ErrorCode.ERR_OK, "").setAppid(failed.id()),
+                    envsOf(failed, found.info),
+                    new LoadStarted(plan(state, wallMs, failed, found)));
+        }
+        Decision<CreateAppResponse> created = creation.apply(appOf(name, request.getReplicaCount(), found.info))
+                .decide(state, wallMs);
+        if (created.records().isEmpty()) {
+            ErrorCode error = Wire.error(created.reply().getErr());
+            return Decision.reply(refused(
+                    error,
+                    error == ErrorCode.ERR_APP_EXIST
+                            ? "there is an app '" + name + "' already: choose another name, or drop it"
+                            : Optional.ofNullable(created.reply().getHintMessage())
+                                    .orElse("")));
+        }
+        List<MetaRecord> records = new ArrayList<>(created.records());
+        MetaState after = state.replay(records);
+        records.add(new LoadStarted(plan(after, wallMs, after.requireApp(after.lastAppId()), found)));
+        return new Decision<>(created.reply(), records);
+    }
+
+    /** The app may have been made for another checkpoint. */
+    private static AppEnvsChanged envsOf(App app, BulkLoadInfo info) {
+        SortedMap<String, String> envs = envs(info);
+        return new AppEnvsChanged(
+                app.id(),
+                envs,
+                app.envs().keySet().stream()
+                        .filter(env -> !envs.containsKey(env))
+                        .toList());
+    }
+
+    private static SortedMap<String, String> envs(BulkLoadInfo info) {
+        SortedMap<String, String> envs =
+                new TreeMap<>(info.savedApp().map(SavedApp::envs).orElse(Collections.emptySortedMap()));
+        // It was asked for once, and is done.
+        envs.keySet().removeIf(env -> env.startsWith("manual_compact.once.") || env.equals(EpochEnvs.KEPT));
+        envs.putAll(RestoredApps.CLOSED);
+        return envs;
+    }
+
+    /** @param replicaCount 0: as many as the saved app should have */
+    private static CreateAppRequest appOf(String name, int replicaCount, BulkLoadInfo info) {
+        return new CreateAppRequest()
+                .setAppName(name)
+                .setOptions(new CreateAppOptions()
+                        .setPartitionCount(info.partitionCount())
+                        .setReplicaCount(
+                                replicaCount > 0
+                                        ? replicaCount
+                                        : info.savedApp()
+                                                .map(SavedApp::maxReplicaCount)
+                                                .orElse(REPLICAS_DEFAULT))
+                        .setAppType(APP_TYPE)
+                        .setIsStateful(true)
+                        .setEnvs(envs(info)));
+    }
+
+    private LoadPlan plan(MetaState state, long wallMs, App app, Found found) {
+        return new LoadPlan(
+                state.loads().nextTick(wallMs),
+                app.id(),
+                found.source,
+                (found.hasMarks ? LoadMode.REPLACE : LoadMode.MERGE).getValue(),
+                0,
+                loadOptions.verify(),
+                Math.min(loadOptions.minReplicaCount(), app.maxReplicaCount()),
+                0,
+                wallMs);
+    }
+
+    /** In thousandths, as Pegasus says it. */
+    private QueryRestoreResponse query(MetaState state, QueryRestoreRequest request) {
+        App app = state.findApp(request.getRestoreAppId())
+                .filter(App::isAvailable)
+                .orElse(null);
+        AppLoad load = app == null ? null : state.loads().find(app.id()).orElse(null);
+        if (app == null || load == null) {
+            return notQueried(ErrorCode.ERR_APP_NOT_EXIST);
+        }
+        boolean isDone = load.phase().status() == BulkLoadStatus.BLS_SUCCEED;
+        boolean hasFailed = !isDone && !load.phase().isLoading();
+        List<Integer> percents = isDone ? Collections.nCopies(app.partitionCount(), 100) : progress.apply(load);
+        return new QueryRestoreResponse()
+                .setErr(Wire.error(ErrorCode.ERR_OK))
+                .setRestoreStatus(Collections.nCopies(
+                        app.partitionCount(), Wire.error(hasFailed ? ErrorCode.ERR_CORRUPTION : ErrorCode.ERR_OK)))
+                .setRestoreProgress(
+                        percents.stream().map(percent -> 10 * percent).toList());
+    }
+}

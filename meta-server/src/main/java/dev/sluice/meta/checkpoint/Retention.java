@@ -1,0 +1,93 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.common.time.ClockTolerance;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppCheckpoints;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Schedule;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Which checkpoints may go. Decides and does nothing.
+ *
+ * <p>None goes unless the store has a newer one of the app that is whole: whoever asks here finds that out.
+ */
+final class Retention {
+    private Retention() {}
+
+    /** Those that the schedule of the app has made and does not keep any more, and that nobody needs; the newest first. */
+    static List<Checkpoint> surplus(MetaState state, int appId, long wallMs) {
+        return surplus(state, appId, wallMs, Set.of());
+    }
+
+    /** @param damaged epochs that do not count towards the number kept */
+    static List<Checkpoint> surplus(MetaState state, int appId, long wallMs, Set<Long> damaged) {
+        AppCheckpoints checkpoints = state.checkpointsOf(appId);
+        Schedule schedule = checkpoints.schedule();
+        if (schedule == null || !state.requireApp(appId).isAvailable()) {
+            return List.of();
+        }
+        List<Checkpoint> complete = checkpoints.complete();
+        Map<Long, Long> madeAtMs = madeAtMs(complete, wallMs);
+        List<Checkpoint> scheduled = complete.stream()
+                .filter(Checkpoint::isScheduled)
+                .filter(checkpoint -> checkpoint.provider().equals(schedule.provider())
+                        && checkpoint.root().equals(schedule.root()))
+                .toList();
+        long oldestKept = scheduled.stream()
+                .map(Checkpoint::epoch)
+                .filter(epoch -> !damaged.contains(epoch))
+                .skip(schedule.keep() - 1L)
+                .findFirst()
+                .orElse(0L);
+        return scheduled.stream()
+                .filter(checkpoint -> checkpoint.epoch() < oldestKept)
+                .filter(checkpoint -> wallMs - madeAtMs.getOrDefault(checkpoint.epoch(), wallMs) >= schedule.keepMs())
+                .filter(checkpoint -> findUse(state, checkpoint).isEmpty())
+                .toList();
+    }
+
+    /**
+     * When each checkpoint was completed, by epoch. A timestamp in the future is from a clock that was ahead: that checkpoint counts
+     * as made when its successor was.
+     */
+    private static Map<Long, Long> madeAtMs(List<Checkpoint> newestFirst, long wallMs) {
+        Map<Long, Long> times = new HashMap<>();
+        long successorMs = wallMs;
+        for (Checkpoint checkpoint : newestFirst) {
+            long stampedMs = checkpoint.endedAtMs();
+            successorMs = ClockTolerance.isInFuture(stampedMs, wallMs) ? successorMs : stampedMs;
+            times.put(checkpoint.epoch(), successorMs);
+        }
+        return times;
+    }
+
+    /** Who reads it now, if anybody does. */
+    static Optional<String> findUse(MetaState state, Checkpoint checkpoint) {
+        Optional<String> next = state.saves().stream()
+                .filter(save -> save.isUnderWay() && save.parentEpoch() == checkpoint.epoch())
+                .map(save -> "checkpoint " + save.epoch() + " takes over from it what has not changed")
+                .findFirst();
+        return next.isPresent() ? next : findReader(state, checkpoint);
+    }
+
+    private static Optional<String> findReader(MetaState state, Checkpoint checkpoint) {
+        return state.loads().byApp().values().stream()
+                .filter(load -> checkpoint.isReadBy(load.plan().source()))
+                .filter(load -> isNeeded(state, load))
+                .map(load -> "app '" + state.requireApp(load.plan().appId()).name() + "' is being filled from it")
+                .findFirst();
+    }
+
+    /** A restore that failed may be given once more. */
+    private static boolean isNeeded(MetaState state, AppLoad load) {
+        App app = state.requireApp(load.plan().appId());
+        return load.phase().isLoading() || (app.isAvailable() && RestoredApps.isClosed(app));
+    }
+}

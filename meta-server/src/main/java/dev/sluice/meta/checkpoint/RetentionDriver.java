@@ -1,0 +1,212 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.leader.Command;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.AppCheckpoints;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRecord.SavesDeleted;
+import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.MetaState;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes checkpoints that nobody needs, while this server leads. One is given up in the journal before its first file goes, so that
+ * nobody begins to read it, and any leader ends what another has begun. Belongs to the leader's event loop.
+ */
+public final class RetentionDriver implements StateListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionDriver.class);
+    private static final long LOOK_MS = 1_000;
+    private static final long RETRY_MS = 60_000;
+    private static final long VERIFY_BYTES_PER_SECOND = 100L << 20;
+
+    private final MetaLeader leader;
+    private final EventLoop loop;
+    private final Function<String, ? extends Executor> storeThreads;
+    private final StopSignal closing = new StopSignal();
+    private final MadeCheckpoints files;
+    private final TransferThrottle throttle;
+    /** Why checkpoints are corrupt, by epoch. Not journaled: every leader verifies again before it deletes. */
+    private final Map<Long, String> damage = new ConcurrentHashMap<>();
+    /** Until when an app is left alone: its store is asked, or has failed. */
+    private final Map<Integer, Long> restsUntilMs = new HashMap<>();
+    /** Until when a checkpoint is left alone that could not be deleted; others are not, which may lie elsewhere. */
+    private final Map<Long, Long> failingUntilMs = new HashMap<>();
+
+    /** 0: this server does not lead. */
+    private long leadingTerm;
+
+    /** @param storeThreads run what waits for the store of that name */
+    public RetentionDriver(
+            MetaLeader leader, EventLoop loop, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+        this.leader = leader;
+        this.loop = loop;
+        this.storeThreads = storeThreads;
+        this.files = new MadeCheckpoints(stores, closing);
+        this.throttle = new TransferThrottle(VERIFY_BYTES_PER_SECOND, loop);
+    }
+
+    /** Why the checkpoint is corrupt, if this leader found that it is; from any thread. */
+    public Optional<String> findDamage(long epoch) {
+        return Optional.ofNullable(damage.get(epoch));
+    }
+
+    /** How many checkpoints this leader found corrupt and has not deleted; from any thread. */
+    public int damagedCount() {
+        return damage.size();
+    }
+
+    /** The epoch of the first checkpoint whose content is intact; 0 if none is. Blocks. */
+    long firstIntact(List<Checkpoint> checkpoints) throws SourceException {
+        try {
+            return files.firstIntact(checkpoints, throttle, damage);
+        } catch (StoppedException e) {
+            throw SourceException.ofNode("checkpoints", new IOException("the meta server is shutting down", e));
+        }
+    }
+
+    @Override
+    public void onLeading(long term, MetaState state) {
+        leadingTerm = term;
+        restsUntilMs.clear();
+        look(term);
+    }
+
+    @Override
+    public void onLeadershipLost() {
+        leadingTerm = 0;
+        damage.clear();
+    }
+
+    private void look(long term) {
+        if (leadingTerm != term) {
+            return;
+        }
+        loop.schedule(LOOK_MS, () -> look(term));
+        MetaState state = leader.state();
+        restsUntilMs.keySet().removeIf(state::isExpired);
+        damage.keySet()
+                .removeIf(epoch -> state.appCheckpoints().stream()
+                        .flatMap(ofApp -> ofApp.made().stream())
+                        .noneMatch(made -> made.epoch() == epoch));
+        for (AppCheckpoints checkpoints : state.appCheckpoints()) {
+            if (restsUntilMs.getOrDefault(checkpoints.appId(), 0L) <= loop.nowMs()) {
+                restsUntilMs.remove(checkpoints.appId());
+                look(state, checkpoints);
+            }
+        }
+    }
+
+    private void look(MetaState state, AppCheckpoints checkpoints) {
+        int appId = checkpoints.appId();
+        Checkpoint givenUp = checkpoints.made().stream()
+                .filter(Checkpoint::isGivenUp)
+                .filter(checkpoint -> failingUntilMs.getOrDefault(checkpoint.epoch(), 0L) <= loop.nowMs())
+                .findFirst()
+                .orElse(null);
+        if (givenUp != null) {
+            work(appId, givenUp.epoch(), givenUp.provider(), () -> delete(appId, givenUp));
+            return;
+        }
+        List<Checkpoint> surplus = surplus(state, appId);
+        if (!surplus.isEmpty()) {
+            long newest = surplus.get(0).epoch();
+            List<Checkpoint> newer = checkpoints.complete().stream()
+                    .filter(checkpoint -> checkpoint.epoch() > newest)
+                    .toList();
+            work(appId, 0, newer.get(0).provider(), () -> giveUp(appId, newest, firstIntact(newer)));
+        }
+    }
+
+    /** Nothing is surplus while the servers' clocks disagree. */
+    private List<Checkpoint> surplus(MetaState state, int appId) {
+        OptionalLong agreedMs = leader.clock().agreedMs();
+        return agreedMs.isPresent()
+                ? Retention.surplus(state, appId, agreedMs.getAsLong(), damage.keySet())
+                : List.of();
+    }
+
+    private interface Work {
+        void run() throws IOException, SourceException;
+    }
+
+    /**
+     * Has an app's store do something; nothing else is done for that app until then, or for a while after a failure.
+     *
+     * @param epoch of the checkpoint that alone is left alone after a failure; 0: the app is
+     */
+    private void work(int appId, long epoch, String provider, Work work) {
+        restsUntilMs.put(appId, Long.MAX_VALUE);
+        long term = leadingTerm;
+        storeThreads.apply(provider).execute(() -> {
+            long restMs = RETRY_MS;
+            try {
+                work.run();
+                restMs = 0;
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn("app {}: old checkpoints cannot be deleted yet: {}", appId, e.getMessage());
+            } finally {
+                long untilMs = loop.nowMs() + restMs;
+                loop.execute(() -> {
+                    if (leadingTerm == term) {
+                        restsUntilMs.put(appId, epoch == 0 ? untilMs : 0);
+                        failingUntilMs.values().removeIf(ms -> ms <= loop.nowMs());
+                        failingUntilMs.put(epoch, epoch == 0 ? 0 : untilMs);
+                    }
+                });
+            }
+        });
+    }
+
+    /** @param wholeEpoch of a newer checkpoint that is whole; 0: there is none */
+    private void giveUp(int appId, long newestEpoch, long wholeEpoch) throws IOException {
+        if (wholeEpoch == 0) {
+            throw new IOException("no checkpoint that is newer than " + newestEpoch + " is whole");
+        }
+        submit(appId, (state, wallMs) -> {
+            List<Long> epochs = surplus(state, appId).stream()
+                    .map(Checkpoint::epoch)
+                    .filter(epoch -> epoch < wholeEpoch)
+                    .toList();
+            return epochs.isEmpty() ? Decision.reply(epochs) : Decision.record(epochs, new SavesGivenUp(appId, epochs));
+        });
+    }
+
+    private void delete(int appId, Checkpoint checkpoint) throws IOException, SourceException {
+        files.delete(checkpoint);
+        List<Long> epochs = List.of(checkpoint.epoch());
+        submit(appId, (state, wallMs) -> Decision.record(epochs, new SavesDeleted(appId, epochs)));
+    }
+
+    private void submit(int appId, Command<List<Long>> command) {
+        var unused = leader.submit(command).whenComplete((epochs, refused) -> {
+            if (refused != null) {
+                LOG.warn("app {}: that checkpoints go is not recorded yet", appId, refused);
+            } else {
+                LOG.info("app {}: checkpoints {} go", appId, epochs);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        closing.stop();
+    }
+}

@@ -1,0 +1,157 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.BlockStores.Place;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.checkpoint.ScheduleChanges.Directory;
+import dev.sluice.meta.leader.Command;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppCheckpoints;
+import dev.sluice.meta.state.CheckpointRecord;
+import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Schedule;
+import dev.sluice.wire.admin.BackupChangeResponse;
+import dev.sluice.wire.admin.BackupSchedule;
+import dev.sluice.wire.admin.QueryBackupSchedulesRequest;
+import dev.sluice.wire.admin.QueryBackupSchedulesResponse;
+import dev.sluice.wire.admin.RemoveBackupScheduleRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/** Answers what clients want of the schedules of checkpoints: set, change, show, remove. */
+public final class ScheduleHandlers {
+    private final MetaLeader leader;
+    private final BlockStores stores;
+    private final Function<String, ? extends Executor> storeThreads;
+
+    /** @param storeThreads run what waits for the store of that name */
+    public ScheduleHandlers(MetaLeader leader, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+        this.leader = leader;
+        this.stores = stores;
+        this.storeThreads = storeThreads;
+    }
+
+    /** Adds the handlers to a server's table. */
+    public void register(LeaderGate gate) {
+        gate.begin(AdminRpcs.SET_BACKUP_SCHEDULE, this::set, error -> CheckpointHandlers.changed(error, ""))
+                .read(AdminRpcs.QUERY_BACKUP_SCHEDULES, this::query, error -> queried(error, "", List.of()))
+                .write(AdminRpcs.REMOVE_BACKUP_SCHEDULE, this::remove, error -> CheckpointHandlers.changed(error, ""));
+    }
+
+    private static QueryBackupSchedulesResponse queried(ErrorCode code, String hint, List<BackupSchedule> schedules) {
+        return new QueryBackupSchedulesResponse()
+                .setErr(Wire.error(code))
+                .setHintMessage(hint)
+                .setSchedules(schedules);
+    }
+
+    private CompletableFuture<BackupChangeResponse> set(BackupSchedule wanted) {
+        if (!wanted.isSetPlace()) {
+            return leader.submit(decide(wanted, Optional.empty()));
+        }
+        return StoreQuestion.ask(
+                StoreQuestion.threads(stores, storeThreads, wanted.getPlace(), null),
+                () -> directory(stores, CheckpointHandlers.place(stores, wanted.getPlace(), null, null)),
+                directory -> leader.submit(decide(wanted, Optional.of(directory))),
+                CheckpointHandlers::changed);
+    }
+
+    /** Refuses a path that no checkpoint could have. */
+    static Directory directory(BlockStores stores, Place place) throws SourceException {
+        String root = FileSetLocation.parse(place.path(), "1", "app").root();
+        return new Directory(
+                place.provider(), root, stores.require(place.provider()).describe(root));
+    }
+
+    private static Command<BackupChangeResponse> decide(BackupSchedule wanted, Optional<Directory> directory) {
+        return (state, wallMs) -> {
+            App app = state.findApp(wanted.getAppName()).orElse(null);
+            if (app == null) {
+                return Decision.reply(noApp(wanted.getAppName()));
+            }
+            Optional<String> tooOld = wanted.getFullEverySeconds() > 0
+                    ? CheckpointHandlers.findOldFormat(state, Schedule.FULL_SINCE, "periodic full checkpoints")
+                    : CheckpointHandlers.findOldFormat(state, CheckpointRecord.REMEMBERED_SINCE, "schedules");
+            if (tooOld.isPresent()) {
+                return Decision.reply(CheckpointHandlers.changed(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
+            }
+            Schedule schedule;
+            try {
+                schedule =
+                        ScheduleChanges.apply(state.checkpointsOf(app.id()).findSchedule(), wanted, directory, wallMs);
+            } catch (IllegalArgumentException e) {
+                return Decision.reply(
+                        CheckpointHandlers.changed(ErrorCode.ERR_INVALID_PARAMETERS, String.valueOf(e.getMessage())));
+            }
+            return Decision.record(
+                    CheckpointHandlers.changed(ErrorCode.ERR_OK, ""), new ScheduleSet(app.id(), schedule));
+        };
+    }
+
+    private static BackupChangeResponse noApp(String name) {
+        return CheckpointHandlers.changed(ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + name + "'");
+    }
+
+    private Command<BackupChangeResponse> remove(RemoveBackupScheduleRequest request) {
+        return (state, wallMs) -> {
+            App app = state.findApp(request.getAppName()).orElse(null);
+            if (app == null) {
+                return Decision.reply(noApp(request.getAppName()));
+            }
+            return state.checkpointsOf(app.id()).schedule() == null
+                    ? Decision.reply(CheckpointHandlers.changed(
+                            ErrorCode.ERR_INACTIVE_STATE, "app '" + app.name() + "' has no schedule"))
+                    : Decision.record(
+                            CheckpointHandlers.changed(ErrorCode.ERR_OK, ""), new ScheduleSet(app.id(), null));
+        };
+    }
+
+    private QueryBackupSchedulesResponse query(MetaState state, QueryBackupSchedulesRequest request) {
+        String name = request.getAppName();
+        if (!name.isEmpty() && state.findApp(name).isEmpty()) {
+            return queried(ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + name + "'", List.of());
+        }
+        long wallMs = leader.clock().laterMs();
+        return queried(
+                ErrorCode.ERR_OK,
+                "",
+                state.appCheckpoints().stream()
+                        .filter(each -> each.schedule() != null)
+                        .filter(each -> state.requireApp(each.appId()).isAvailable())
+                        .filter(each -> name.isEmpty()
+                                || state.requireApp(each.appId()).name().equals(name))
+                        .map(each -> describe(state, each, each.findSchedule().orElseThrow(), wallMs))
+                        .toList());
+    }
+
+    private static BackupSchedule describe(
+            MetaState state, AppCheckpoints checkpoints, Schedule schedule, long wallMs) {
+        BackupSchedule described = new BackupSchedule()
+                .setAppName(state.requireApp(checkpoints.appId()).name())
+                .setPlace(schedule.place())
+                .setEverySeconds(schedule.times().everyMs() / 1000)
+                .setAt(schedule.times().minutesOfDay().stream()
+                        .map(ScheduleChanges::text)
+                        .toList())
+                .setZone(schedule.times().zone())
+                .setKeep(schedule.keep())
+                .setKeepSeconds(schedule.keepMs() / 1000)
+                .setFullEverySeconds(schedule.fullEveryMs() / 1000)
+                .setOff(schedule.isOff())
+                .setPolicy(schedule.policy())
+                .setWaitsFor(ScheduleRules.waitsFor(state, checkpoints, wallMs).orElse(""));
+        checkpoints.asOf(wallMs).dueAtMs(state.findSave(checkpoints.appId())).ifPresent(described::setNextMs);
+        return described;
+    }
+}

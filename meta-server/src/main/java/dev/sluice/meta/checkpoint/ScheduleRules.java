@@ -1,0 +1,63 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.common.time.ClockTolerance;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppCheckpoints;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Schedule;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Which checkpoints schedules want now. Decides and does nothing. */
+final class ScheduleRules {
+    private ScheduleRules() {}
+
+    /** True if the schedule of the app wants one, whether it can begin or not. */
+    static boolean isDue(MetaState state, AppCheckpoints checkpoints, long wallMs) {
+        OptionalLong dueMs = checkpoints.asOf(wallMs).dueAtMs(state.findSave(checkpoints.appId()));
+        // A clock that was ahead when the last one began must not silence the schedule until then.
+        boolean wasAhead = ClockTolerance.isInFuture(checkpoints.takenAtMs(), wallMs);
+        return dueMs.isPresent() && (wasAhead || dueMs.getAsLong() <= wallMs);
+    }
+
+    /** Why one that is due does not begin; empty if none is due, or it does. */
+    static Optional<String> waitsFor(MetaState state, AppCheckpoints checkpoints, long wallMs) {
+        App app = state.requireApp(checkpoints.appId());
+        return isDue(state, checkpoints, wallMs) ? CheckpointStartCheck.refusal(state, app) : Optional.empty();
+    }
+
+    /** The one that is to begin now, if there is one. */
+    static Optional<CheckpointRun> next(MetaState state, int appId, long wallMs) {
+        App app = state.findApp(appId).filter(App::isAvailable).orElse(null);
+        AppCheckpoints checkpoints = state.checkpointsOf(appId);
+        Schedule schedule = checkpoints.schedule();
+        if (app == null
+                || schedule == null
+                || !isDue(state, checkpoints, wallMs)
+                || CheckpointStartCheck.refusal(state, app).isPresent()) {
+            return Optional.empty();
+        }
+        long epoch = state.loads().nextTick(wallMs);
+        String below = CheckpointDirectory.location("", epoch, app.name()).directory();
+        CheckpointRun save = CheckpointRun.begun(
+                appId,
+                epoch,
+                schedule.provider(),
+                schedule.root(),
+                schedule.place().replaceFirst("/$", "") + "/" + below,
+                app.name(),
+                wallMs);
+        long previousMs = checkpoints.complete().stream()
+                .filter(Checkpoint::isScheduled)
+                .mapToLong(Checkpoint::atMs)
+                .findFirst()
+                .orElse(0);
+        return Optional.of(
+                schedule.wantsFull(previousMs, wallMs)
+                        ? save.scheduled()
+                        : CheckpointParents.choose(state, save.scheduled()));
+    }
+}

@@ -1,0 +1,253 @@
+package dev.sluice.meta.image.coordination;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.InternalRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.image.coordination.ImageController.Limits;
+import dev.sluice.meta.image.coordination.ImageController.Ruling;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
+import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
+import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.MetaImages;
+import dev.sluice.meta.state.MetaImages.Task;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.internal.MetaCheckpointRequest;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * While this server leads: asks the members how they stand, and has carried out what {@link ImageController} says. A task
+ * that another leader gave is gone on with, for it stands in the state.
+ */
+public final class ImageDriver implements StateListener {
+    private static final Logger LOG = LoggerFactory.getLogger(ImageDriver.class);
+    private static final int ANSWER_MS = 2_000;
+    /** The format version that brought the records. */
+    private static final int SINCE = 3;
+
+    private final EventLoop loop;
+    private final MetaLeader leader;
+    private final HostPort self;
+    private final RpcClient rpc;
+    private final Supplier<? extends Collection<HostPort>> others;
+    private final ImageWorker own;
+    private final Supplier<Limits> limits;
+    private final long beatMs;
+    /** Of the leadership that a look belongs to; 0 without one. */
+    private long term;
+    /** When the member that has the task was heard last. */
+    private long heardMs;
+    /** An image is to be made now, whether it is due or not. */
+    private boolean wanted;
+    /** For an answer on which the next step depends. */
+    private boolean waiting;
+
+    /**
+     * Made once for a server.
+     *
+     * @param others members of the group
+     * @param beatMs looks so often what is to be done next
+     */
+    public ImageDriver(
+            EventLoop loop,
+            MetaLeader leader,
+            HostPort self,
+            RpcClient rpc,
+            Supplier<? extends Collection<HostPort>> others,
+            ImageWorker own,
+            Supplier<Limits> limits,
+            long beatMs) {
+        this.loop = loop;
+        this.leader = leader;
+        this.self = self;
+        this.rpc = rpc;
+        this.others = others;
+        this.own = own;
+        this.limits = limits;
+        this.beatMs = beatMs;
+    }
+
+    @Override
+    public void onLeading(long newTerm, MetaState state) {
+        term = newTerm;
+        heardMs = loop.nowMs();
+        wanted = false;
+        waiting = false;
+        lookLater(newTerm);
+    }
+
+    @Override
+    public void onLeadershipLost() {
+        term = 0;
+    }
+
+    private void lookLater(long of) {
+        loop.schedule(beatMs, () -> {
+            if (of == term) {
+                lookLater(of);
+                if (!waiting) {
+                    look();
+                }
+            }
+        });
+    }
+
+    private void look() {
+        MetaState state = leader.state();
+        Task task = state.checkpoints().task();
+        if (state.format() < SINCE) {
+            return;
+        }
+        if (task != null) {
+            await(ask(task.member(), task.id()), answer -> onTaskAnswer(task, answer));
+        } else if (wanted || isDue(state)) {
+            await(askAll(), this::onAnswers);
+        }
+    }
+
+    /** Looks no further until the answer is there, which then is heard on the event loop if this server leads still. */
+    private <T extends @Nullable Object> void await(CompletableFuture<T> answer, Consumer<T> heard) {
+        waiting = true;
+        long of = term;
+        var unused = answer.whenComplete((value, failure) -> loop.execute(() -> {
+            if (of != term) {
+                return;
+            }
+            waiting = false;
+            if (failure == null) {
+                heard.accept(value);
+            } else {
+                LOG.info("Nothing is decided about images for now; it is tried again", failure);
+            }
+        }));
+    }
+
+    private boolean isDue(MetaState state) {
+        return ImageController.isDue(state.checkpoints(), own.journalBytes(), loop.wallMs(), limits.get());
+    }
+
+    private void onAnswers(Map<HostPort, MemberStanding> answers) {
+        ImageController.choose(answers, self, leader.state().checkpoints(), loop.wallMs())
+                .ifPresent(member -> await(give(member), task -> LOG.info("{} writes an image", task.member())));
+    }
+
+    /** Asks that member for an image of the state as it is then. */
+    private CompletableFuture<Task> give(HostPort member) {
+        wanted = false;
+        heardMs = loop.nowMs();
+        return leader.submit((state, wallMs) -> {
+            MetaImages known = state.checkpoints();
+            if (known.task() != null) {
+                return Decision.reply(known.task());
+            }
+            Task task = new Task(known.lastTask() + 1, member, wallMs);
+            return Decision.record(task, new CheckpointAsked(task.id(), member, wallMs));
+        });
+    }
+
+    private void onTaskAnswer(Task task, @Nullable MemberStanding answer) {
+        if (answer != null) {
+            heardMs = loop.nowMs();
+        }
+        Ruling ruling = ImageController.judge(own.findBegan(task.id()).orElse(null), answer, loop.nowMs() - heardMs);
+        if (ruling instanceof Ruling.Made made) {
+            end(task, new CheckpointMade(task.id(), made.index(), made.digest(), made.bytes(), loop.wallMs()));
+        } else if (ruling instanceof Ruling.GiveUp gone) {
+            LOG.warn("{} makes no image: {}. Another member is asked", task.member(), gone.why());
+            wanted = true;
+            end(task, new CheckpointGivenUp(task.id(), gone.why(), loop.wallMs()));
+        }
+    }
+
+    private void end(Task task, MetaRecord record) {
+        await(
+                leader.submit((state, wallMs) -> task.equals(state.checkpoints().task())
+                        ? Decision.record(true, record)
+                        : Decision.reply(false)),
+                ended -> LOG.debug("{} ended: {}", task, ended));
+    }
+
+    private CompletableFuture<Map<HostPort, MemberStanding>> askAll() {
+        Map<HostPort, CompletableFuture<@Nullable MemberStanding>> asked = new HashMap<>();
+        others.get().forEach(member -> asked.put(member, ask(member, 0)));
+        asked.put(self, ask(self, 0));
+        return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
+                .thenApply(all -> {
+                    Map<HostPort, MemberStanding> answers = new TreeMap<>();
+                    asked.forEach((member, answer) -> {
+                        MemberStanding standing = answer.join();
+                        if (standing != null) {
+                            answers.put(member, standing);
+                        }
+                    });
+                    return answers;
+                });
+    }
+
+    /** Null if it does not answer. Completes on the event loop. */
+    private CompletableFuture<@Nullable MemberStanding> ask(HostPort member, long task) {
+        CompletableFuture<@Nullable MemberStanding> heard = new CompletableFuture<>();
+        if (member.equals(self)) {
+            loop.execute(() -> heard.complete(own.standing(task)));
+            return heard;
+        }
+        var unused = rpc.call(
+                        member,
+                        InternalRpcs.META_CHECKPOINT,
+                        RequestHeader.toServer(ANSWER_MS),
+                        new MetaCheckpointRequest(task))
+                .whenComplete((reply, failure) ->
+                        loop.execute(() -> heard.complete(failure == null ? ImageHandlers.standing(reply) : null)));
+        return heard;
+    }
+
+    // ---- What an operator asks for
+
+    /** Has an image made now, by that member or whoever suits. From any thread. */
+    CompletableFuture<String> checkpoint(@Nullable HostPort member) {
+        CompletableFuture<String> said = new CompletableFuture<>();
+        loop.execute(() -> {
+            MetaState state = leader.state();
+            Task task = state.checkpoints().task();
+            if (term == 0) {
+                said.complete("this server does not lead");
+            } else if (state.format() < SINCE) {
+                said.complete("the cluster writes format version " + state.format() + ", images begin with " + SINCE);
+            } else if (task != null) {
+                said.complete("");
+            } else if (member == null) {
+                wanted = true;
+                said.complete("");
+            } else if (!member.equals(self) && !others.get().contains(member)) {
+                said.complete(member + " is no meta server of this group: " + self + " and " + others.get() + " are");
+            } else {
+                var unused = give(member)
+                        .whenComplete((given, failure) -> said.complete(failure == null ? "" : failure.getMessage()));
+            }
+        });
+        return said;
+    }
+
+    /** How all members stand now; those that do not answer are missing. From any thread. */
+    CompletableFuture<Map<HostPort, MemberStanding>> standings() {
+        CompletableFuture<Map<HostPort, MemberStanding>> all = new CompletableFuture<>();
+        loop.execute(() -> {
+            var unused = askAll().thenAccept(all::complete);
+        });
+        return all;
+    }
+}

@@ -1,0 +1,182 @@
+package dev.sluice.meta.image.coordination;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.InternalRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.image.ImageStore;
+import dev.sluice.meta.image.ImageStore.Incoming;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.MetaImages;
+import dev.sluice.wire.internal.MetaImageReply;
+import dev.sluice.wire.internal.MetaImageRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Brings the newest image here from the member that wrote it, or another one that has it, and does not give up. */
+public final class ImageFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(ImageFetcher.class);
+    private static final int PART_BYTES = 1 << 20;
+    private static final int ANSWER_MS = 10_000;
+
+    private static final long PAUSE_MS_MAX = 60_000;
+
+    private final EventLoop loop;
+    private final MetaLeader leader;
+    private final RpcClient rpc;
+    private final Supplier<? extends Collection<HostPort>> others;
+    private final ImageStore images;
+    private final Executor disk;
+    private final long firstPauseMs;
+    private boolean planned;
+    private long pauseMs;
+
+    /**
+     * @param others members of the group
+     * @param disk runs what waits for the disk
+     * @param firstPauseMs before a fetch: while the journal is replayed at a start, only the last image that it names matters
+     */
+    public ImageFetcher(
+            EventLoop loop,
+            MetaLeader leader,
+            RpcClient rpc,
+            Supplier<? extends Collection<HostPort>> others,
+            ImageStore images,
+            Executor disk,
+            long firstPauseMs) {
+        this.loop = loop;
+        this.leader = leader;
+        this.rpc = rpc;
+        this.others = others;
+        this.images = images;
+        this.disk = disk;
+        this.firstPauseMs = firstPauseMs;
+        this.pauseMs = firstPauseMs;
+    }
+
+    /** There is a newer image; {@code then} runs on the event loop once it is here. */
+    void fetchLater(Runnable then) {
+        if (planned) {
+            return;
+        }
+        planned = true;
+        loop.schedule(pauseMs, () -> {
+            MetaImages.Image wanted = leader.state().checkpoints().findImage().orElse(null);
+            if (wanted == null || isHere(wanted)) {
+                planned = false;
+                then.run();
+                return;
+            }
+            Set<HostPort> sources = new LinkedHashSet<>(List.of(wanted.member()));
+            sources.addAll(others.get());
+            new Run(wanted, new ArrayDeque<>(sources), then).next("");
+        });
+    }
+
+    private boolean isHere(MetaImages.Image wanted) {
+        return images.newest()
+                .filter(newest -> newest.index() >= wanted.index())
+                .isPresent();
+    }
+
+    /** One after the other is asked for all of the image. */
+    private final class Run {
+        private final MetaImages.Image wanted;
+        private final Deque<HostPort> sources;
+        private final Runnable then;
+        private @Nullable Incoming copy;
+
+        Run(MetaImages.Image wanted, Deque<HostPort> sources, Runnable then) {
+            this.wanted = wanted;
+            this.sources = sources;
+            this.then = then;
+        }
+
+        /** Off the event loop or on it; never both at a time. */
+        void next(String lastFailure) {
+            HostPort source = sources.poll();
+            if (source == null) {
+                loop.execute(() -> ended(lastFailure));
+                return;
+            }
+            disk.execute(() -> {
+                try {
+                    copy = images.receive(wanted.index());
+                    ask(source, copy);
+                } catch (IOException e) {
+                    failed(source, e);
+                }
+            });
+        }
+
+        private void ask(HostPort source, Incoming into) {
+            MetaImageRequest part = new MetaImageRequest(wanted.index(), into.bytes(), PART_BYTES);
+            var unused = rpc.call(source, InternalRpcs.META_IMAGE, RequestHeader.toServer(ANSWER_MS), part)
+                    .whenComplete((reply, failure) -> disk.execute(() -> {
+                        try {
+                            if (failure != null) {
+                                throw new IOException(failure.getMessage(), failure);
+                            }
+                            take(source, into, reply);
+                        } catch (IOException e) {
+                            failed(source, e);
+                        }
+                    }));
+        }
+
+        private void take(HostPort source, Incoming into, MetaImageReply reply) throws IOException {
+            ErrorCode code = Wire.error(reply.getErr());
+            ByteBuffer content = reply.bufferForContent();
+            if (code != ErrorCode.ERR_OK || content == null || !content.hasRemaining()) {
+                throw new IOException("it has no image at index " + wanted.index() + " from byte " + into.bytes()
+                        + " on (" + code + ")");
+            }
+            if (into.bytes() + content.remaining() > wanted.bytes()) {
+                throw new IOException("it has more than the " + wanted.bytes() + " bytes of the image");
+            }
+            into.append(content);
+            if (into.bytes() < wanted.bytes()) {
+                ask(source, into);
+                return;
+            }
+            into.finish(wanted.index(), wanted.digest());
+            into.close();
+            LOG.info("Fetched the image at index {} from {}", wanted.index(), source);
+            loop.execute(() -> ended(""));
+        }
+
+        private void failed(HostPort source, IOException failure) {
+            LOG.warn("The image at index {} cannot be had from {}", wanted.index(), source, failure);
+            try {
+                Incoming unfinished = copy;
+                if (unfinished != null) {
+                    unfinished.close();
+                }
+            } catch (IOException e) {
+                LOG.warn("What was fetched of it stays until the next start", e);
+            }
+            next(String.valueOf(failure.getMessage()));
+        }
+
+        /** Looks again in any case: there may be a newer image by now. */
+        private void ended(String failure) {
+            planned = false;
+            pauseMs = failure.isEmpty() ? firstPauseMs : Math.min(PAUSE_MS_MAX, 2 * pauseMs);
+            fetchLater(then);
+        }
+    }
+}

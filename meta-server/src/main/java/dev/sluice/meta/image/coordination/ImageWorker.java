@@ -1,0 +1,183 @@
+package dev.sluice.meta.image.coordination;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.image.Image;
+import dev.sluice.meta.image.ImageStore;
+import dev.sluice.meta.image.coordination.ImageController.Began;
+import dev.sluice.meta.leader.JournalPosition;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
+import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
+import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * On every member: writes an image when it is this member's turn, fetches those of others, and lets go of the journal before.
+ * All of it on the event loop, but for the files.
+ *
+ * <p>The record that gives a task fixes the state to be written, on every member, without a message: a reference to it is kept.
+ */
+public final class ImageWorker implements StateListener {
+    private static final Logger LOG = LoggerFactory.getLogger(ImageWorker.class);
+
+    private final EventLoop loop;
+    private final MetaLeader leader;
+    private final HostPort self;
+    private final ImageStore images;
+    private final Executor disk;
+    private final LongSupplier freeHeapBytes;
+    private final ImageFetcher fetcher;
+    private @Nullable Task task;
+    private long imageAtBytes;
+    private String fault = "";
+
+    /** The task under way, and how far this member is with it. */
+    private static final class Task {
+        final long id;
+        final JournalPosition began;
+        final MetaState state;
+        boolean writing;
+        String failure = "";
+
+        @Nullable
+        Image image;
+
+        Task(long id, JournalPosition began, MetaState state) {
+            this.id = id;
+            this.began = began;
+            this.state = state;
+        }
+    }
+
+    /** @param disk runs what waits for the disk */
+    public ImageWorker(
+            EventLoop loop,
+            MetaLeader leader,
+            HostPort self,
+            ImageStore images,
+            Executor disk,
+            LongSupplier freeHeapBytes,
+            ImageFetcher fetcher) {
+        this.loop = loop;
+        this.leader = leader;
+        this.self = self;
+        this.images = images;
+        this.disk = disk;
+        this.freeHeapBytes = freeHeapBytes;
+        this.fetcher = fetcher;
+        images.onDiscarded(() -> loop.execute(this::replaceDiscardedImage));
+    }
+
+    /** The journal before the discarded image may be purged already, so the replacement is written from memory. */
+    private void replaceDiscardedImage() {
+        if (fault.isEmpty()) {
+            Task replacement = new Task(0, leader.applied(), leader.state());
+            disk.execute(() -> write(replacement));
+        }
+    }
+
+    @Override
+    public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
+        for (MetaRecord record : records) {
+            if (record instanceof CheckpointAsked asked) {
+                task = new Task(asked.task(), leader.applied(), after);
+            } else if (record instanceof CheckpointGivenUp) {
+                task = null;
+            } else if (record instanceof CheckpointMade made) {
+                onMade(made);
+            }
+        }
+    }
+
+    private void onMade(CheckpointMade made) {
+        Task ended = task;
+        task = null;
+        if (ended != null && ended.id == made.task()) {
+            imageAtBytes = ended.began.bytes();
+            if (ended.state.digest() != made.digest()) {
+                fault = "its state at index " + made.index() + " has the digest "
+                        + Long.toHexString(ended.state.digest()) + ", the group's has "
+                        + Long.toHexString(made.digest());
+                LOG.error(
+                        "This server is not like the others: {}. Stop it, remove its data directory, and start it again",
+                        fault);
+            }
+        }
+        if (fault.isEmpty()) {
+            fetcher.fetchLater(this::releaseJournal);
+        }
+    }
+
+    /** Two images are kept, so that the older one and the journal behind it can stand in for the newer. */
+    private void releaseJournal() {
+        List<Image> kept = images.images();
+        if (kept.size() > 1) {
+            leader.releaseJournal(kept.get(kept.size() - 1).index());
+        }
+    }
+
+    /** Journal since the last image, as far as this member has replayed it since its start; on the event loop. */
+    long journalBytes() {
+        return leader.applied().bytes() - imageAtBytes;
+    }
+
+    /** Where that task began; empty if this member did not see it. */
+    Optional<Began> findBegan(long taskId) {
+        Task known = task;
+        return known == null || known.id != taskId
+                ? Optional.empty()
+                : Optional.of(new Began(known.began.index(), known.state.digest()));
+    }
+
+    /** How this member stands. If the task is its own, it gets on with it; on the event loop. */
+    MemberStanding standing(long taskId) {
+        Task known = task;
+        long applied = leader.applied().index();
+        long free = freeHeapBytes.getAsLong();
+        if (known == null || known.id != taskId || taskId == 0) {
+            return new MemberStanding(applied, free, false, fault, 0, 0, 0);
+        }
+        boolean isOwn = leader.state()
+                .checkpoints()
+                .findTask()
+                .filter(asked -> asked.member().equals(self))
+                .isPresent();
+        if (isOwn && !known.writing && fault.isEmpty()) {
+            known.writing = true;
+            disk.execute(() -> write(known));
+        }
+        Image made = known.image;
+        String failure = fault.isEmpty() ? known.failure : fault;
+        return made == null
+                ? new MemberStanding(applied, free, true, failure, 0, 0, 0)
+                : new MemberStanding(applied, free, true, failure, made.index(), made.digest(), made.bytes());
+    }
+
+    private void write(Task known) {
+        try {
+            long beganMs = loop.nowMs();
+            Image image = images.write(known.began.term(), known.began.index(), known.state);
+            LOG.info(
+                    "Wrote {}, {} lines and {} bytes, in {} ms",
+                    image.path(),
+                    image.lines(),
+                    image.bytes(),
+                    loop.nowMs() - beganMs);
+            loop.execute(() -> known.image = image);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("The image at index {} cannot be written", known.began.index(), e);
+            loop.execute(() -> known.failure = e.toString());
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package dev.sluice.meta.image.coordination;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.MetaImages;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** How much a restart would have to read, and about how long that takes. From any thread. */
+public final class RestartForecast implements StateListener {
+    /** A rough guess, as is the next one: a slow machine takes longer. */
+    private static final long JOURNAL_BYTES_PER_MS = 10_000;
+
+    private static final long IMAGE_BYTES_PER_MS = 50_000;
+
+    private final MetaLeader leader;
+    private final ImageWorker worker;
+    private final EventLoop loop;
+    /** All that ever failed while this server runs; belongs to the event loop. */
+    private final Set<HostPort> seenFailing = new HashSet<>();
+
+    private volatile Consumer<HostPort> onFirstFailure = member -> {};
+    private volatile long journalBytes;
+
+    public RestartForecast(EventLoop loop, MetaLeader leader, ImageWorker worker) {
+        this.loop = loop;
+        this.leader = leader;
+        this.worker = worker;
+    }
+
+    @Override
+    public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
+        journalBytes = worker.journalBytes();
+        for (HostPort member : after.checkpoints().failures().keySet()) {
+            if (seenFailing.add(member)) {
+                onFirstFailure.accept(member);
+            }
+        }
+    }
+
+    /** Hears of each member once, on the event loop, when it has failed to write an image. */
+    public void onFirstFailure(Consumer<HostPort> hears) {
+        onFirstFailure = hears;
+    }
+
+    /** When that member failed last to write an image, in seconds since 1970; 0 if it did not lately. */
+    public double failedAtSeconds(HostPort member) {
+        MetaImages.Failure last = leader.state().checkpoints().failures().get(member);
+        return last == null ? 0 : last.atMs() / 1000.0;
+    }
+
+    /** Journal since the last image. */
+    public long journalBytes() {
+        return journalBytes;
+    }
+
+    public long restartMs() {
+        long imageBytes = image().map(MetaImages.Image::bytes).orElse(0L);
+        return journalBytes / JOURNAL_BYTES_PER_MS + imageBytes / IMAGE_BYTES_PER_MS;
+    }
+
+    /** Age of the last image; 0 if there is none. */
+    public double imageAgeSeconds() {
+        return image().map(image -> Math.max(0, loop.wallMs() - image.atMs()) / 1000.0)
+                .orElse(0.0);
+    }
+
+    /** Members that failed to write an image lately. */
+    public int failedMembers() {
+        return leader.state().checkpoints().failures().size();
+    }
+
+    private Optional<MetaImages.Image> image() {
+        return leader.state().checkpoints().findImage();
+    }
+}

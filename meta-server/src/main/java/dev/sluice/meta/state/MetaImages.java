@@ -1,0 +1,85 @@
+package dev.sluice.meta.state;
+
+import dev.sluice.common.HostPort;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the group knows of the images of its state.
+ *
+ * @param lastTask number of the last task that was given
+ * @param task under way; null if there is none
+ * @param image the last that was made; null before the first
+ * @param failures the last one of each member that failed within {@link #REMEMBERED_MS} before the last task
+ */
+public record MetaImages(
+        long lastTask, @Nullable Task task, @Nullable Image image, SortedMap<HostPort, Failure> failures) {
+    public static final MetaImages NONE = new MetaImages(0, null, null, Collections.emptySortedMap());
+    /** For so long a failure speaks against a member. */
+    public static final long REMEMBERED_MS = 3_600_000;
+
+    /**
+     * One member is to write an image of the state that the record of the task made.
+     *
+     * @param atMs when it was given
+     */
+    public record Task(long id, HostPort member, long atMs) {}
+
+    /**
+     * An image.
+     *
+     * @param member who wrote it
+     * @param index of the journal: it stands for all entries up to this one
+     * @param digest of the state
+     * @param atMs when it was done
+     */
+    public record Image(HostPort member, long index, long digest, long bytes, long atMs) {}
+
+    /** Why a member did not write the image that it was asked for. */
+    public record Failure(String why, long atMs) {}
+
+    public MetaImages {
+        failures = Collections.unmodifiableSortedMap(new TreeMap<>(failures));
+    }
+
+    public Optional<Task> findTask() {
+        return Optional.ofNullable(task);
+    }
+
+    public Optional<Image> findImage() {
+        return Optional.ofNullable(image);
+    }
+
+    MetaImages asked(Task next) {
+        if (task != null || next.id() <= lastTask) {
+            throw new IllegalArgumentException("task " + next.id() + " after " + lastTask + ", under way: " + task);
+        }
+        SortedMap<HostPort, Failure> recent = new TreeMap<>(failures);
+        recent.values().removeIf(failure -> failure.atMs() < next.atMs() - REMEMBERED_MS);
+        return new MetaImages(next.id(), next, image, recent);
+    }
+
+    MetaImages made(long taskId, long index, long digest, long bytes, long atMs) {
+        Task ended = require(taskId);
+        SortedMap<HostPort, Failure> others = new TreeMap<>(failures);
+        others.remove(ended.member());
+        return new MetaImages(lastTask, null, new Image(ended.member(), index, digest, bytes, atMs), others);
+    }
+
+    MetaImages givenUp(long taskId, String why, long atMs) {
+        Task ended = require(taskId);
+        SortedMap<HostPort, Failure> more = new TreeMap<>(failures);
+        more.put(ended.member(), new Failure(why, atMs));
+        return new MetaImages(lastTask, null, image, more);
+    }
+
+    private Task require(long taskId) {
+        if (task == null || task.id() != taskId) {
+            throw new IllegalArgumentException("task " + taskId + " is not under way, but " + task);
+        }
+        return task;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.meta.checkpoint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.app.AppPhase.Ended;
+import dev.sluice.bulkload.load.app.LoadChange.ManifestsPinned;
+import dev.sluice.bulkload.load.app.LoadChange.Moved;
+import dev.sluice.bulkload.load.app.ManifestPin;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.LoadRecord.LoadChanged;
+import dev.sluice.meta.state.LoadRecord.LoadStarted;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.internal.LoadedSet;
+import dev.sluice.wire.internal.SaveOrder;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** S1.5: what those who write a checkpoint are told to take files over from. */
+final class CheckpointParentsTest {
+    private static final int USERS = 1;
+    private static final LoadedSet LOADED = new LoadedSet("/sets", "c", "users", "digest");
+
+    private MetaState state = MetaState.EMPTY.replay(List.of(
+            new FormatRaised(5), new AppCreated(USERS, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1)));
+
+    private void replay(MetaRecord... records) {
+        state = state.replay(List.of(records));
+    }
+
+    private void load(long id, String provider, String verify, BulkLoadStatus result) {
+        LoadSource source = new LoadSource(provider, "/sets", "c", "users");
+        replay(
+                new LoadStarted(new LoadPlan(id, USERS, source, 0, 0, verify, 1, 0, 0)),
+                new LoadChanged(USERS, id, new ManifestsPinned(List.of(new ManifestPin("digest", 1, 1, true)))),
+                new LoadChanged(USERS, id, new Moved(new Ended(result, new LoadError(ErrorCode.ERR_OK, ""), id))));
+    }
+
+    private static CheckpointRun begun(long epoch) {
+        return CheckpointRun.begun(USERS, epoch, "s3", "/b", "/b/" + epoch + "/users", "users", epoch);
+    }
+
+    private SaveOrder order(CheckpointRun save) {
+        return CheckpointParents.addTo(new SaveOrder(), state, save, 0);
+    }
+
+    private SaveOrder next() {
+        return order(CheckpointParents.choose(state, begun(100)));
+    }
+
+    @Test
+    void aLoadCountsUntilACheckpointHasItsRows() {
+        replay(new FormatRaised(6));
+        load(10, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
+        assertThat(next()).isEqualTo(new SaveOrder().setLoaded(LOADED));
+        assertThat(order(begun(100))).as("a full one").isEqualTo(new SaveOrder());
+
+        replay(new SaveStarted(begun(20)), new SaveEnded(USERS, 20, 21, "", 0, 0));
+        assertThat(next()).isEqualTo(new SaveOrder().setParentEpoch(20));
+
+        load(30, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
+        assertThat(next()).isEqualTo(new SaveOrder().setParentEpoch(20).setLoaded(LOADED));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, full, BLS_SUCCEED", "s3, size, BLS_SUCCEED", "s3, full, BLS_FAILED"})
+    void onlyALoadFromTheSameStoreThatPassedAllChecksCounts(String provider, String verify, BulkLoadStatus result) {
+        replay(new FormatRaised(6));
+        load(10, provider, verify, result);
+
+        assertThat(next()).isEqualTo(new SaveOrder());
+    }
+
+    @Test
+    void aClusterThatWritesFormatVersionFiveCanRecordTheStart() {
+        load(10, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
+
+        assertThat(new SaveStarted(CheckpointParents.choose(state, begun(100))).since())
+                .isEqualTo(5);
+    }
+}

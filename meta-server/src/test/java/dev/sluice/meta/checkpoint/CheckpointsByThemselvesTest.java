@@ -1,0 +1,241 @@
+package dev.sluice.meta.checkpoint;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.BlockWriter;
+import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.meta.journal.testing.InMemoryJournal;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.AppRecord.AppExpired;
+import dev.sluice.meta.state.AppRecord.AppRenamed;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.Schedule;
+import dev.sluice.meta.state.ScheduleTimes;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An app with a checkpoint every hour, of which one is kept, on a leader that changes. */
+final class CheckpointsByThemselvesTest {
+    private static final long HOUR = 3_600_000;
+
+    private final VirtualTime time = new VirtualTime();
+    private final InMemoryJournal journal = InMemoryJournal.empty(time);
+    private final InMemoryBlockStore store = new InMemoryBlockStore();
+    private final BlockStores stores = new BlockStores(List.of()).with("store", store);
+    private final MetaLeader leader = new MetaLeader(time, journal, failure -> {
+        throw new AssertionError(failure);
+    });
+    private final CheckpointAges ages = new CheckpointAges(leader, time);
+
+    @BeforeEach
+    void start() {
+        leader.addListener(new ScheduleDriver(leader, time));
+        leader.addListener(new RetentionDriver(leader, time, stores, name -> time::execute));
+        leader.start();
+        journal.lead();
+        time.runDue();
+        record(new ClusterCreated("c-1", 0, FunctionLevel.STEADY));
+        record(new FormatRaised(6));
+        record(new AppCreated(1, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), time.wallMs(), 1, 0, false, "")));
+    }
+
+    private void record(MetaRecord record) {
+        var recorded = leader.submit((state, wallMs) -> Decision.record(true, record));
+        time.runDue();
+        assertThat(recorded).isCompletedWithValue(true);
+    }
+
+    private CheckpointRun last() {
+        return leader.state().findSave(1).orElseThrow();
+    }
+
+    private List<Long> made() {
+        return leader.state().checkpointsOf(1).made().stream()
+                .map(Checkpoint::epoch)
+                .toList();
+    }
+
+    private void put(String path, String content) throws Exception {
+        try (BlockWriter writer = store.create(path)) {
+            writer.write(content.getBytes(UTF_8));
+            writer.commit();
+        }
+    }
+
+    /** Ends the one that is being written; whole in the store, or only in the journal. */
+    private long complete(boolean isWhole) throws Exception {
+        CheckpointRun save = last();
+        assertThat(save.isUnderWay()).isTrue();
+        if (isWhole) {
+            put("/b/" + save.epoch() + "/users/0/bulk_load_metadata", "{\"files\":[],\"file_total_size\":0}");
+            put(
+                    "/b/" + save.epoch() + "/users/bulk_load_info",
+                    "{\"app_id\":0,\"app_name\":\"users\",\"partition_count\":1}");
+        }
+        record(new SaveEnded(1, save.epoch(), leader.clock().laterMs(), "", 0, 0));
+        return save.epoch();
+    }
+
+    @Test
+    void anyLeaderBeginsWhatIsDueOnce() throws Exception {
+        time.advance(2_000);
+        long first = complete(true);
+        journal.loseLeadership(0);
+        time.advance(HOUR / 2);
+        journal.lead();
+        time.advance(2_000);
+        assertThat(last().epoch()).isEqualTo(first);
+        time.advance(HOUR / 2);
+        assertThat(last().epoch()).isGreaterThan(first);
+        assertThat(last().isUnderWay()).isTrue();
+    }
+
+    /** Names that no directory can have, and zones that only a newer Java knows. */
+    @Test
+    void anAppThatCannotBeSavedHoldsUpNoOther() throws Exception {
+        time.advance(2_000);
+        complete(true);
+        record(new AppRenamed(1, ".users"));
+        record(new AppCreated(2, "orders", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
+        record(new AppCreated(3, "events", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
+        ScheduleTimes nowhere = new ScheduleTimes(0, List.of(1), "Moon/Tycho");
+        record(new ScheduleSet(2, new Schedule("store", "/b", "/b", nowhere, 1, 1, 0, false, "")));
+        time.advance(HOUR);
+        record(new ScheduleSet(
+                3, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), time.wallMs(), 1, 0, false, "")));
+        time.advance(2_000);
+        assertThat(last().isUnderWay()).isFalse();
+        assertThat(leader.state().findSave(3)).isPresent();
+    }
+
+    @Test
+    void anOldOneGoesOnceANewerOneIsWholeInItsStore() throws Exception {
+        time.advance(2_000);
+        long first = complete(true);
+        time.advance(HOUR);
+        long lost = complete(false);
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(first, lost);
+        time.advance(HOUR / 2);
+        long third = complete(true);
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(third);
+        assertThat(store.list("/b")).containsExactly(Long.toString(third));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-1_000 * HOUR, 1_000 * HOUR})
+    void aWrongClockOnTheLeaderDeletesNoCheckpointEarlyAndKeepsNoneForLong(long errorMs) throws Exception {
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 3 * HOUR, false, "")));
+        leader.clock().onHeartbeat(new HostPort("127.0.0.1", 34801), OptionalLong.of(time.wallMs()));
+        time.advance(2_000);
+        long first = complete(true);
+
+        time.stepWallClock(errorMs);
+        time.advance(HOUR + 2_000);
+        long second = complete(true);
+        time.advance(10_000);
+        assertThat(made()).containsExactly(first, second);
+        time.stepWallClock(-errorMs);
+        time.advance(HOUR);
+        long third = complete(true);
+        time.advance(10_000);
+        assertThat(made()).containsExactly(first, second, third);
+
+        time.advance(4 * HOUR);
+        assertThat(made()).containsExactly(third);
+    }
+
+    @Test
+    void aScheduleThatWasSetInTheFutureRunsAtItsInterval() throws Exception {
+        long futureMs = time.wallMs() + 1_000 * HOUR;
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), futureMs, 1, 0, false, "")));
+
+        time.advance(2_000);
+        long first = complete(true);
+        time.advance(HOUR / 2);
+        assertThat(last().epoch()).isEqualTo(first);
+    }
+
+    @Test
+    void theMetricOfAnExpiredAppIsRemoved() {
+        record(new AppDropped(1, 1, 2));
+        record(new AppExpired(1));
+
+        assertThat(ages.apps()).isEmpty();
+    }
+
+    @Test
+    void theMeterGrowsFromTheBeginningOfTheNewestCompleteOne() throws Exception {
+        time.advance(2_000);
+        assertThat(ages.apps()).extracting(App::name).containsExactly("users");
+        assertThat(ages.seconds(1)).isEqualTo(2);
+        time.advance(60_000);
+        complete(true);
+        assertThat(ages.seconds(1)).isBetween(60.0, 62.0);
+        time.advance(HOUR);
+        assertThat(last().isUnderWay()).isTrue();
+        assertThat(ages.seconds(1)).isBetween(3_660.0, 3_662.0);
+        assertThat(ages.seconds(2)).isZero();
+    }
+
+    @Test
+    void aCheckpointWithCorruptContentDoesNotReplaceAnIntactOne() throws Exception {
+        time.advance(2_000);
+        long first = complete(true);
+        time.advance(HOUR);
+        long corrupt = complete(true);
+        String partition = "/b/" + corrupt + "/users/0/";
+        put(partition + "1.sst", "b");
+        put(
+                partition + "bulk_load_metadata",
+                "{\"files\":[{\"name\":\"1.sst\",\"size\":1,\"md5\":\"0cc175b9c0f1b6a831c399e269772661\"}],"
+                        + "\"file_total_size\":1}");
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(first, corrupt);
+        time.advance(HOUR / 2);
+        long third = complete(true);
+        time.advance(HOUR / 2);
+        assertThat(made()).containsExactly(third);
+    }
+
+    @Test
+    void oneCheckpointPerPeriodIsFull() throws Exception {
+        record(new FormatRaised(Schedule.FULL_SINCE));
+        record(new ScheduleSet(
+                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 0, false, "", 3 * HOUR)));
+        time.advance(2_000);
+        complete(true);
+        int full = 0;
+        for (int i = 0; i < 6; i++) {
+            time.advance(HOUR + 2_000);
+            full += last().parentEpoch() == 0 ? 1 : 0;
+            complete(true);
+        }
+        assertThat(full).isEqualTo(2);
+    }
+}

@@ -1,0 +1,145 @@
+package dev.sluice.meta.checkpoint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.LoadRecord.LoadCleared;
+import dev.sluice.meta.state.LoadRecord.LoadStarted;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Schedule;
+import dev.sluice.meta.state.ScheduleTimes;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checkpoints 1 to 5, begun at as many seconds; the third was made by hand, and the last one failed. */
+final class RetentionTest {
+    private static final int USERS = 1;
+    private static final int COPY = 2;
+
+    private MetaState state = MetaState.EMPTY.replay(List.of(
+            new FormatRaised(6),
+            new AppCreated(USERS, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1),
+            new AppCreated(COPY, "copy", "pegasus", 1, 1, new TreeMap<>(), true, false, 1)));
+
+    @BeforeEach
+    void save() {
+        for (long epoch = 1; epoch <= 5; epoch++) {
+            CheckpointRun save =
+                    CheckpointRun.begun(USERS, epoch, "local", "/b", "/b/" + epoch + "/users", "users", 1000 * epoch);
+            replay(
+                    new SaveStarted(epoch == 3 ? save : save.scheduled()),
+                    new SaveEnded(USERS, epoch, 1000 * epoch + 1, epoch == 5 ? "the disk is full" : "", 0, 0));
+        }
+    }
+
+    private void replay(MetaRecord... records) {
+        state = state.replay(List.of(records));
+    }
+
+    private List<Long> surplus(int keep, long keepMs, long nowMs) {
+        Schedule schedule = new Schedule("local", "/b", "/b", ScheduleTimes.every(60_000), 0, keep, keepMs, false, "");
+        replay(new ScheduleSet(USERS, schedule));
+        return Retention.surplus(state, USERS, nowMs).stream()
+                .map(Checkpoint::epoch)
+                .toList();
+    }
+
+    @Test
+    void oneGoesWhenItIsNeitherAmongTheNewestNorYoung() {
+        assertThat(surplus(3, 0, 10_000)).isEmpty();
+        assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
+        assertThat(surplus(1, 8_500, 10_000)).containsExactly(1L);
+        assertThat(surplus(1, 1_000_000, 10_000)).isEmpty();
+        assertThat(surplus(3, 1, Long.MAX_VALUE)).isEmpty();
+    }
+
+    @Test
+    void aCorruptCheckpointDoesNotCountTowardsTheNumberKept() {
+        assertThat(surplus(2, 0, 10_000)).containsExactly(1L);
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(4L))).isEmpty();
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(2L))).isEmpty();
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of(1L)))
+                .extracting(Checkpoint::epoch)
+                .containsExactly(1L);
+    }
+
+    @Test
+    void oneThatALoadReadsStaysWhateverItsPathIsCalled() {
+        LoadSource source = new LoadSource("other_name", "elsewhere", "1", "users");
+        replay(new LoadStarted(new LoadPlan(90, COPY, source, 0, 0, "full", 1, 0, 0)));
+        assertThat(surplus(1, 0, 10_000)).containsExactly(2L);
+        replay(new LoadCleared(COPY));
+        assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
+    }
+
+    @Test
+    void oneThatTheNextGoesOnFromStaysUntilThatIsWritten() {
+        CheckpointRun save = CheckpointRun.begun(USERS, 6, "local", "/b", "/b/6/users", "users", 6_000)
+                .scheduled()
+                .onTopOf(state.checkpointsOf(USERS));
+        replay(new SaveStarted(save));
+        assertThat(save.parentEpoch()).isEqualTo(4);
+        assertThat(Retention.findUse(
+                        state, state.checkpointsOf(USERS).complete().get(0)))
+                .hasValueSatisfying(use -> assertThat(use).contains("checkpoint 6"));
+        replay(new SaveEnded(USERS, 6, 7_000, "", 0, 0));
+        assertThat(surplus(1, 0, 10_000)).containsExactly(4L, 2L, 1L);
+    }
+
+    @Test
+    void whatIsGivenUpIsNotGivenUpAgainAndNobodyReadsIt() {
+        replay(new SavesGivenUp(USERS, List.of(1L)));
+        assertThat(surplus(1, 0, 10_000)).containsExactly(2L);
+        assertThat(state.isGivenUp(new LoadSource("local", "/b", "1", "users"))).isTrue();
+        assertThat(state.isGivenUp(new LoadSource("local", "/b", "2", "users"))).isFalse();
+    }
+
+    /** Members of an older release remember none: all begin with the same record. */
+    @Test
+    void theLastCheckpointFromBeforeAnUpgradeIsRemembered() {
+        MetaState upgraded = MetaState.EMPTY.replay(List.of(
+                new FormatRaised(5),
+                new AppCreated(USERS, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1),
+                new SaveStarted(CheckpointRun.begun(USERS, 9, "local", "/b", "/b/9/users", "users", 9_000)),
+                new SaveEnded(USERS, 9, 9_500, "", 0, 0)));
+        assertThat(upgraded.appCheckpoints()).isEmpty();
+        upgraded = upgraded.replay(List.of(new FormatRaised(6)));
+        assertThat(upgraded.checkpointsOf(USERS).complete())
+                .extracting(Checkpoint::epoch)
+                .containsExactly(9L);
+    }
+
+    @Test
+    void whatAScheduleThatEndedHasMadeIsNobodys() {
+        assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
+        replay(new ScheduleSet(USERS, null));
+        assertThat(surplus(1, 0, 10_000)).isEmpty();
+    }
+
+    @Test
+    void aScheduleDeletesNothingInAnotherDirectory() {
+        replay(new ScheduleSet(
+                USERS, new Schedule("local", "/other", "/other", ScheduleTimes.every(60_000), 0, 1, 0, false, "")));
+        assertThat(Retention.surplus(state, USERS, 10_000)).isEmpty();
+    }
+
+    @Test
+    void nothingOfADroppedAppGoes() {
+        replay(new AppDropped(USERS, 9_000, 20_000));
+        assertThat(surplus(1, 0, 10_000)).isEmpty();
+    }
+}

@@ -1,0 +1,248 @@
+package dev.sluice.replica.checkpoint;
+
+import dev.sluice.bulkload.build.PartitionSink;
+import dev.sluice.bulkload.build.UnfitParentException;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.rows.Timetag;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.wire.internal.LoadedSet;
+import dev.sluice.wire.internal.SaveOrder;
+import dev.sluice.wire.internal.SavePhase;
+import dev.sluice.wire.internal.SaveReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the rows of a snapshot, on a thread of the node's saves. Others may look at it, and stop it. */
+final class UploadAttempt implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(UploadAttempt.class);
+    /** Rows are counted, and the throttle and the signal to stop looked at, after so many bytes. */
+    private static final int BYTES_BETWEEN_LOOKS = 4 * 1024;
+
+    /** Only deletion marks, which expire in the first second of 2016, have expired by then. */
+    private static final long LONG_AGO_MS = (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 1) * 1000;
+
+    private final Gpid gpid;
+    private final SaveOrder order;
+    private final EngineSnapshot rows;
+    private final long rowsTotal;
+    private final Path directory;
+    private final NodeCheckpoints node;
+    private final AgreedClock clock;
+    private final Runnable onEnd;
+    private final StopSignal stop = new StopSignal();
+    private final AtomicBoolean hasSnapshot = new AtomicBoolean(true);
+    private final AtomicLong takenOver = new AtomicLong();
+    private volatile SaveReport report;
+    private @Nullable Thread runner;
+
+    /**
+     * An attempt that has not begun.
+     *
+     * @param rows closed by this
+     * @param rowsTotal a guess
+     * @param directory for the file that is being written
+     * @param onEnd called on the same thread, however it ends
+     */
+    UploadAttempt(
+            Gpid gpid,
+            SaveOrder order,
+            EngineSnapshot rows,
+            long rowsTotal,
+            Path directory,
+            NodeCheckpoints node,
+            AgreedClock clock,
+            Runnable onEnd) {
+        this.gpid = gpid;
+        this.order = order;
+        this.rows = rows;
+        this.rowsTotal = rowsTotal;
+        this.directory = directory;
+        this.node = node;
+        this.clock = clock;
+        this.onEnd = onEnd;
+        this.report = says(SavePhase.WAITING, 0, 0);
+    }
+
+    /** How far it is. */
+    SaveReport report() {
+        return report;
+    }
+
+    /** Ends it soon; what it has written is taken back. */
+    void stop() {
+        stop.stop();
+        // One that waits for a thread would keep the engine open until it gets one.
+        if (hasSnapshot.compareAndSet(true, false)) {
+            rows.close();
+        }
+        interrupt();
+    }
+
+    /** A store may take long for what it was asked. */
+    private synchronized void interrupt() {
+        if (runner != null) {
+            runner.interrupt();
+        }
+    }
+
+    private synchronized void runBy(@Nullable Thread thread) {
+        if (thread == null) {
+            var unused = Thread.interrupted(); // it was for this attempt, and not for what the thread does next
+        }
+        runner = thread;
+    }
+
+    @Override
+    public void run() {
+        if (!hasSnapshot.compareAndSet(true, false)) {
+            return;
+        }
+        try (rows) {
+            write();
+        } catch (StoppedException e) {
+            LOG.info("{}: stops writing for checkpoint {}", gpid, order.getEpoch());
+        } catch (IOException | SourceException | RuntimeException e) {
+            if (stop.isStopped()) {
+                LOG.info("{}: stops writing for checkpoint {}: {}", gpid, order.getEpoch(), e.getMessage());
+            } else {
+                LOG.warn("{}: cannot be written for checkpoint {}", gpid, order.getEpoch(), e);
+                report = says(SavePhase.FAILED, 0, 0).setMessage(String.valueOf(e.getMessage()));
+            }
+        } catch (Error e) {
+            report = says(SavePhase.FAILED, 0, 0).setMessage(e.toString());
+            throw e;
+        } finally {
+            onEnd.run();
+        }
+    }
+
+    /** One way to bring the rows into a store. */
+    private interface Way {
+        PartitionSink open(BlockStore store) throws UnfitParentException;
+    }
+
+    /** In the first way that is fit, the cheapest first. */
+    private void write() throws IOException, SourceException, StoppedException {
+        long parent = order.getParentEpoch();
+        if (parent > 0 && tryToWrite("checkpoint " + parent, store -> open(store, Optional.of(location(parent))))) {
+            return;
+        }
+        if (order.isSetLoaded() && tryToWrite("the set that was loaded", this::openOnLoaded)) {
+            return;
+        }
+        if (parent > 0 || order.isSetLoaded()) {
+            LOG.info("{}: all rows are written for checkpoint {}", gpid, order.getEpoch());
+        }
+        write(store -> open(store, Optional.empty()));
+    }
+
+    private boolean tryToWrite(String older, Way way) throws IOException, SourceException, StoppedException {
+        try {
+            write(way);
+            return true;
+        } catch (UnfitParentException e) {
+            LOG.info("{}: checkpoint {} takes nothing over from {}: {}", gpid, order.getEpoch(), older, e.getMessage());
+            return false;
+        }
+    }
+
+    private PartitionSink open(BlockStore store, Optional<FileSetLocation> parent) {
+        return node.sinks().open(store, location(order.getEpoch()), parent, gpid.partitionIndex(), directory, stop);
+    }
+
+    private PartitionSink openOnLoaded(BlockStore store) throws UnfitParentException {
+        LoadedSet set = order.getLoaded();
+        FileSetLocation loaded = new FileSetLocation(set.getRoot(), set.getCluster(), set.getAppName());
+        return node.sinks()
+                .openOnLoaded(
+                        store,
+                        location(order.getEpoch()),
+                        loaded,
+                        set.getManifestDigest(),
+                        gpid.partitionIndex(),
+                        directory,
+                        stop);
+    }
+
+    private FileSetLocation location(long epoch) {
+        return CheckpointDirectory.location(order.getRoot(), epoch, order.getAppName());
+    }
+
+    /** Clears a timetag that a wrong clock stamped, for which a restore would refuse the whole checkpoint. */
+    private static byte[] withPlausibleTimetag(byte[] value, long timetagUsMax) {
+        return !StoredValue.isValid(value) || Timetag.isOne(StoredValue.timetag(value), timetagUsMax)
+                ? value
+                : StoredValue.of(StoredValue.expireTsSeconds(value), 0, StoredValue.userData(value));
+    }
+
+    private void write(Way way) throws IOException, SourceException, StoppedException {
+        runBy(Thread.currentThread());
+        stop.throwIfStopped();
+        // While the clocks disagree, expired rows are written too: they stay invisible after a restore.
+        int expiryNow = StoredValue.expiryNow(clock.agreedMs().orElse(LONG_AGO_MS));
+        long timetagUsMax = Timetag.usMax(clock.earlierMs());
+        long count = 0;
+        long bytes = 0;
+        int unseen = 0;
+        report = says(SavePhase.WRITING, 0, 0);
+        try (PartitionSink sink = way.open(node.stores().require(order.getProviderName()));
+                EngineSnapshot.Cursor cursor = rows.cursorOfAll()) {
+            try {
+                sink.begin(this::onTakenOver);
+                for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
+                    byte[] value = cursor.value();
+                    byte[] key = cursor.key();
+                    if (!StoredValue.hasExpired(value, expiryNow)) {
+                        sink.add(key, withPlausibleTimetag(value, timetagUsMax));
+                        count++;
+                    }
+                    unseen += key.length + value.length;
+                    if (unseen >= BYTES_BETWEEN_LOOKS) {
+                        node.throttle().acquire(unseen, stop);
+                        bytes += unseen;
+                        unseen = 0;
+                        report = says(SavePhase.WRITING, count, bytes);
+                    }
+                }
+                String digest = sink.finish().digest();
+                stop.throwIfStopped();
+                sink.keep();
+                report = says(SavePhase.WRITTEN, count, bytes + unseen).setManifestDigest(digest);
+            } finally {
+                // What is to be taken back is deleted without being interrupted.
+                runBy(null);
+            }
+        }
+    }
+
+    /** A store may take long to copy what has not changed. */
+    private void onTakenOver(long fileBytes) {
+        takenOver.addAndGet(fileBytes);
+        report = says(SavePhase.WRITING, 0, 0);
+    }
+
+    private SaveReport says(SavePhase phase, long rowsDone, long bytesDone) {
+        return new SaveReport()
+                .setEpoch(order.getEpoch())
+                .setAttempt(order.getAttempt())
+                .setPhase(phase)
+                .setRowsDone(rowsDone)
+                .setRowsTotal(phase == SavePhase.WRITTEN ? rowsDone : Math.max(rowsDone, rowsTotal))
+                .setBytesDone(bytesDone)
+                .setBytesTakenOver(takenOver.get());
+    }
+}
