@@ -1,5 +1,5 @@
 /**
- * Time as something that is given: the clock and the event loop that owners of state run on.
+ * Time as something that is given: the clock and the event loop that owners of state run on, and the backoff between retries.
  */
 @NullMarked
 package dev.sluice.common.time;
