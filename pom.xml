@@ -91,6 +91,10 @@
       <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
 
       <dependency>
         <groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId><version>${libthrift.version}</version>
@@ -197,6 +201,11 @@
           <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version>
           <configuration>
             <java>
+              <includes>
+                <include>src/main/java/**/*.java</include>
+                <include>src/test/java/**/*.java</include>
+                <include>src/testing/java/**/*.java</include>
+              </includes>
               <palantirJavaFormat><version>${palantir-format.version}</version></palantirJavaFormat>
               <removeUnusedImports/>
             </java>
@@ -242,4 +251,44 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!--
+        Test doubles that other modules use are in src/testing, and go into a jar of their own with the classifier "testing".
+        They are compiled with the main sources, because the benchmarks need them also when Maven skips the tests.
+      -->
+      <id>test-doubles</id>
+      <activation><file><exists>${basedir}/src/testing/java</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-doubles</id><phase>generate-sources</phase><goals><goal>add-source</goal></goals>
+                <configuration><sources><source>src/testing/java</source></sources></configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-jar</id>
+                <configuration><excludes><exclude>**/testing/**</exclude></excludes></configuration>
+              </execution>
+              <execution>
+                <id>test-doubles</id><goals><goal>jar</goal></goals>
+                <configuration>
+                  <classifier>testing</classifier>
+                  <includes><include>**/testing/**</include></includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -43,6 +43,10 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><version>${kerby.version}</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

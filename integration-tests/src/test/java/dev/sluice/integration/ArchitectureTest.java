@@ -112,6 +112,15 @@ final class ArchitectureTest {
             .areAssignableTo(MemberPhase.class);
 
     @ArchTest
+    static final ArchRule PRODUCTION_CODE_USES_NO_TEST_DOUBLE = noClasses()
+            .that()
+            .resideOutsideOfPackage("..testing..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("dev.sluice..testing..")
+            .because("test doubles compile with the production classes, but are not in their jars");
+
+    @ArchTest
     static final ArchRule PACKAGES_DO_NOT_IMPORT_EACH_OTHER_IN_CIRCLES =
             slices().matching("dev.sluice.(**)").should().beFreeOfCycles();
 

@@ -101,6 +101,25 @@ final class ExampleProjectTest {
         }
     }
 
+    @Test
+    void noShippedJarContainsATestDouble() throws IOException {
+        List<Path> jars = new ArrayList<>();
+        for (String directory : List.of("dist/target/lib", "bulkload/core/target", "client/target")) {
+            try (Stream<Path> files = Files.list(PROJECT.resolve(directory))) {
+                files.filter(file -> file.toString().matches(".*(/lib/|/sluice-)[^/]*\\.jar"))
+                        .forEach(jars::add);
+            }
+        }
+        assertThat(jars).anyMatch(jar -> jar.getFileName().toString().startsWith("replica-server-"));
+        for (Path path : jars) {
+            try (JarFile jar = new JarFile(path.toFile())) {
+                assertThat(jar.stream().map(entry -> entry.getName()))
+                        .as("%s", path)
+                        .noneMatch(name -> name.startsWith("dev/sluice/") && name.contains("/testing/"));
+            }
+        }
+    }
+
     private static Path packedClient() throws IOException {
         try (Stream<Path> files = Files.exists(PROJECT.resolve("client/target"))
                 ? Files.list(PROJECT.resolve("client/target"))
