@@ -47,7 +47,6 @@
     <netty.version>4.2.18.Final</netty.version>
     <pcollections.version>4.0.2</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
-    <progressbar.version>0.10.2</progressbar.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
@@ -121,10 +120,6 @@
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
-      <dependency>
-        <groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version>
-        <exclusions><!-- The jline bundle has the same classes. --><exclusion><groupId>org.jline</groupId><artifactId>*</artifactId></exclusion></exclusions>
-      </dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>

@@ -170,6 +170,7 @@ struct CreateAppResponse {
     1: base.WireErrorCode err = {};
     2: i32 appid;
     100: optional string hintMessage;   // ours, and only with an error
+    101: optional i64 loadId;           // ours: the load of a restore
 }
 
 struct DropAppOptions {
@@ -243,16 +244,24 @@ struct StartManualCompactRequest {
 struct StartManualCompactResponse {
     1: base.WireErrorCode err = {};
     2: string hintMsg = "";
+    // Ours, if a compaction has started.
+    1001: optional i32 appId;
+    1002: optional i64 triggerTime;
 }
 
 struct QueryManualCompactRequest {
     1: string appName = "";
+    1001: optional i32 appId;        // ours, in place of the name
 }
 
 struct QueryManualCompactResponse {
     1: base.WireErrorCode err = {};
     2: string hintMsg = "";
     3: optional i32 progress;
+    // Ours.
+    1001: optional i32 appId;
+    1002: optional i64 triggerTime;  // identifies the compaction; absent: there is none
+    1003: optional string appName;
 }
 
 struct GetMaxReplicaCountRequest {
@@ -404,6 +413,7 @@ struct StartBackupAppResponse {
     1: base.WireErrorCode err = {};
     2: string hintMessage = "";
     3: optional i64 backupId;        // the epoch
+    1001: optional i32 appId;        // ours
 }
 
 struct QueryBackupStatusRequest {
@@ -430,6 +440,7 @@ struct BackupItem {
     1007: optional i64 bytesPerSecond;
     1008: optional i64 secondsLeft;  // absent: not known
     1009: optional bool paused;
+    1020: optional i32 appId;
 }
 
 struct BackupPartition {

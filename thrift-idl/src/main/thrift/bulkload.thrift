@@ -53,6 +53,9 @@ struct StartBulkLoadRequest {
 struct StartBulkLoadResponse {
     1: base.WireErrorCode err = {};
     2: string hintMsg = "";
+    // Ours, if a load has started.
+    1001: optional i32 appId;
+    1002: optional i64 loadId;
 }
 
 struct ControlBulkLoadRequest {
@@ -67,6 +70,7 @@ struct ControlBulkLoadResponse {
 
 struct QueryBulkLoadRequest {
     1: string appName = "";
+    1001: optional i32 appId;        // ours, in place of the name
 }
 
 // Of one replica.
@@ -105,6 +109,8 @@ struct QueryBulkLoadResponse {
     8: optional bool isBulkLoading;
     9: optional list<map<base.WireHostPort, PartitionBulkLoadState>> hpBulkLoadStates;
     100: optional LoadDetails details;
+    101: optional i32 appId;
+    102: optional i64 loadId;        // absent: the app has no load
 }
 
 struct ClearBulkLoadStateRequest {

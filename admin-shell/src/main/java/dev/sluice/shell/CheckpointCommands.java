@@ -1,107 +1,251 @@
 package dev.sluice.shell;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.common.command.JsonText;
+import dev.sluice.client.CheckpointStatus;
+import dev.sluice.client.OperationId;
+import dev.sluice.common.view.Count;
 import dev.sluice.common.view.TextTable;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Option;
 
-/** Images of the meta state. */
+/** The making of checkpoints of apps. */
 final class CheckpointCommands {
     private CheckpointCommands() {}
 
     static List<Object> all(ShellSession session) {
-        return List.of(new Checkpoint(session), new Status(session));
+        return List.of(
+                new Start(session), new Query(session), new Pause(session), new Resume(session), new Cancel(session));
+    }
+
+    /** Watches a checkpoint to its end: done if it is complete. */
+    private static int watch(ShellSession session, JsonOption json, OperationId checkpoint) {
+        Supplier<Optional<CheckpointStatus>> query = session.tracker().followCheckpoint(checkpoint);
+        CheckpointStatus end = Watch.until(
+                session,
+                json,
+                () -> required(checkpoint.app(), query.get()),
+                CheckpointStatus::isEnded,
+                CheckpointCommands::show);
+        String app = end.app();
+        if (!end.isEnded()) {
+            session.say(json, "it goes on; 'query_checkpoint " + app + " --watch' comes back to it");
+            return Shell.DONE;
+        }
+        if (!end.isComplete()) {
+            throw new ShellFailure("there is no checkpoint " + end.epoch() + " of app '" + app + "': " + end.failure());
+        }
+        session.say(
+                json,
+                "checkpoint " + end.epoch() + " of app '" + app + "' is complete: " + Count.of(end.rows(), "row") + ", "
+                        + Figures.bytes(end.bytes()) + " in " + end.place(),
+                Map.of("epoch", end.epoch(), "rows", end.rows(), "bytes", end.bytes(), "place", end.place()));
+        return Shell.DONE;
+    }
+
+    private static CheckpointStatus required(String app, Optional<CheckpointStatus> status) {
+        return status.orElseThrow(() -> new ShellFailure("no checkpoint of app '" + app + "' is known: 'checkpoint_app "
+                + app + " --to <directory>' makes one"));
+    }
+
+    private static void show(CheckpointStatus status, ProgressDisplay display) {
+        if (status.isEnded()) {
+            return;
+        }
+        String line = status.app() + " checkpoint " + status.epoch() + " " + Figures.progress(status.percent()) + " "
+                + Figures.bytes(status.bytes());
+        if (status.isPaused()) {
+            line += " paused";
+        } else if (status.bytesPerSecond() > 0) {
+            line += " " + Figures.speed(status.bytesPerSecond(), status.secondsLeft());
+        }
+        display.showStep(status.percent() / 10, List.of(line));
     }
 
     @Command(
-            name = "meta_checkpoint",
-            description = "Has a meta server write an image of the meta state now.",
+            name = "checkpoint_app",
+            description = {
+                "Saves all rows of an app, as they are now, in a directory.",
+                "They become a file set, <directory>/<epoch>/<app_name>. The servers have to reach it.",
+                "Of rows that the newest checkpoint there has too, the store makes the copies."
+            },
             footer = {
-                "Without it one is written whenever the journal has grown by",
-                "checkpoint_journal_mb. 'meta_checkpoint_status' shows how it goes.",
+                "The app goes on serving. 'restore_app' makes an app of it, here or in any other",
+                "cluster; the directory may be copied or moved before.",
                 "",
-                "Example: meta_checkpoint host2:34601"
+                "Examples:",
+                "  checkpoint_app users --to /mnt/backups/users --watch",
+                "  checkpoint_app users --to s3://backups/users"
             })
-    private static final class Checkpoint extends SessionCommand {
-        @Parameters(
-                arity = "0..1",
-                defaultValue = "",
-                paramLabel = "<host:port>",
-                description = "The meta server that writes it (default: a follower that suits).")
-        private String member;
+    private static final class Start extends AppCommand {
+        @Option(
+                names = {"-t", "--to"},
+                required = true,
+                paramLabel = "<directory>",
+                description = "A path or URI that a [block_service.<name>] section of the servers leads to.")
+        private String directory;
 
-        Checkpoint(ShellSession session) {
+        @Option(
+                names = {"-w", "--watch"},
+                description = "Show the progress until it is complete.")
+        private boolean watch;
+
+        @Option(
+                names = {"--full"},
+                description = "Write all rows, whatever older checkpoints have.")
+        private boolean full;
+
+        Start(ShellSession session) {
             super(session);
         }
 
         @Override
         public Integer call() {
-            LeaderCommand.ask(session, "meta.checkpoint", member.isEmpty() ? List.of() : List.of(member));
-            session.say(json, "an image is being written; 'meta_checkpoint_status' shows it");
+            OperationId started = session.tracker().startCheckpoint(app, ServerPath.of(directory), full);
+            if (watch) {
+                return watch(session, json, started);
+            }
+            long epoch = started.id();
+            session.say(
+                    json,
+                    "checkpoint " + epoch + " of app '" + app + "' is being written; 'query_checkpoint " + app
+                            + "' shows it",
+                    Map.of("epoch", epoch));
             return Shell.DONE;
         }
     }
 
     @Command(
-            name = "meta_checkpoint_status",
-            description = "Shows the last image of the meta state, the one under way, and what a restart would read.")
-    private static final class Status extends SessionCommand {
-        Status(ShellSession session) {
+            name = "query_checkpoint",
+            description = "Shows the last checkpoint of an app: how far it is, or how it ended.")
+    private static final class Query extends AppCommand {
+        @Option(
+                names = {"-d", "--detailed"},
+                description = "Also who writes each partition, while it is being written.")
+        private boolean detailed;
+
+        @Option(
+                names = {"-w", "--watch"},
+                description = "Show the progress until it has ended; exit code 0 if it is complete.")
+        private boolean watch;
+
+        Query(ShellSession session) {
             super(session);
         }
 
         @Override
         public Integer call() {
-            JsonNode answer = LeaderCommand.ask(session, "meta.checkpoint-status", List.of());
-            if (session.json(json)) {
-                session.out().println(JsonText.indented(answer));
-                session.out().flush();
+            if (watch) {
+                return watch(session, json, OperationId.latestOf(app));
+            }
+            CheckpointStatus status =
+                    required(app, session.admin().checkpoints().query(app));
+            TextTable summary = TextTable.facts("checkpoint")
+                    .add("app", status.app())
+                    .add("epoch", status.epoch())
+                    .add("place", status.place())
+                    .add("state", state(status))
+                    .add("progress", status.percent() + "%")
+                    .add("rows", status.rows())
+                    .add("bytes", status.bytes())
+                    .add("speed", speed(status))
+                    .add("started", session.time(status.startedAtMs()))
+                    .add("ended", status.isEnded() ? session.time(status.endedAtMs()) : "-");
+            if (!status.failure().isEmpty()) {
+                summary.add("why", status.failure());
+            }
+            if (!detailed || status.partitions().isEmpty()) {
+                session.print(json, summary);
                 return Shell.DONE;
             }
-            session.print(json, summary(answer), members(answer));
+            TextTable partitions = TextTable.columns(
+                    "partitions",
+                    "pidx",
+                    "writer",
+                    "state",
+                    "rows",
+                    "rows_total",
+                    "bytes",
+                    "bytes_per_second",
+                    "waits_for",
+                    "tried_again_because");
+            for (int index = 0; index < status.partitions().size(); index++) {
+                CheckpointStatus.Partition each = status.partitions().get(index);
+                partitions.add(
+                        index,
+                        each.writer().isEmpty() ? "-" : each.writer(),
+                        each.state(),
+                        each.rows(),
+                        each.rowsTotal(),
+                        each.bytes(),
+                        each.bytesPerSecond(),
+                        each.waitsFor().isEmpty() ? "-" : each.waitsFor(),
+                        each.message().isEmpty() ? "-" : each.message());
+            }
+            session.print(json, summary, partitions);
             return Shell.DONE;
         }
 
-        private static TextTable summary(JsonNode answer) {
-            JsonNode image = answer.path("image");
-            JsonNode task = answer.path("under_way");
-            return TextTable.facts("checkpoint")
-                    .add("last_image", image.isMissingNode() ? "none yet" : describe(image))
-                    .add(
-                            "under_way",
-                            task.isMissingNode()
-                                    ? "none"
-                                    : "by " + task.path("member").asText() + " since "
-                                            + task.path("since").asText())
-                    .add(
-                            "journal_since",
-                            Figures.bytes(answer.path("journal_bytes").asLong()))
-                    .add(
-                            "restart_reads_for",
-                            "about " + answer.path("restart_ms").asLong() + " ms");
+        private static String state(CheckpointStatus status) {
+            if (status.isEnded()) {
+                return status.isComplete() ? "complete" : "failed";
+            }
+            return status.isPaused() ? "paused" : "being written";
         }
 
-        private static String describe(JsonNode image) {
-            return "index " + image.path("index").asLong() + ", "
-                    + Figures.bytes(image.path("bytes").asLong()) + ", by "
-                    + image.path("member").asText() + " at " + image.path("at").asText();
+        private static String speed(CheckpointStatus status) {
+            return status.bytesPerSecond() == 0 ? "-" : Figures.speed(status.bytesPerSecond(), status.secondsLeft());
+        }
+    }
+
+    @Command(
+            name = "pause_checkpoint",
+            description = {
+                "Lets a checkpoint that is being written stand still.",
+                "The partitions that are written stay; those on their way begin anew behind the pause."
+            })
+    private static final class Pause extends AppCommand {
+        Pause(ShellSession session) {
+            super(session);
         }
 
-        private static TextTable members(JsonNode answer) {
-            TextTable table = TextTable.columns("members", "meta_server", "applied_index", "free_heap", "last_failure");
-            answer.path("members").properties().forEach(member -> {
-                JsonNode standing = member.getValue();
-                String fault = standing.path("fault").asText();
-                JsonNode failure = answer.path("failures").path(member.getKey());
-                table.add(
-                        member.getKey(),
-                        standing.path("applied_index").asLong(),
-                        Figures.bytes(standing.path("free_heap_bytes").asLong()),
-                        fault.isEmpty() ? failure.path("why").asText("-") : fault);
-            });
-            return table;
+        @Override
+        public Integer call() {
+            session.admin().checkpoints().pause(app);
+            session.say(json, "the checkpoint of app '" + app + "' stands; 'resume_checkpoint " + app + "' goes on");
+            return Shell.DONE;
+        }
+    }
+
+    @Command(name = "resume_checkpoint", description = "Goes on with a checkpoint that was paused.")
+    private static final class Resume extends AppCommand {
+        Resume(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().checkpoints().resume(app);
+            session.say(json, "the checkpoint of app '" + app + "' goes on");
+            return Shell.DONE;
+        }
+    }
+
+    @Command(
+            name = "cancel_checkpoint",
+            description = "Ends a checkpoint that is being written, and deletes what there is of it.")
+    private static final class Cancel extends AppCommand {
+        Cancel(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().checkpoints().cancel(app);
+            session.say(json, "the checkpoint of app '" + app + "' is canceled");
+            return Shell.DONE;
         }
     }
 }

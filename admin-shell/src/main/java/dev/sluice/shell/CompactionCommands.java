@@ -1,17 +1,20 @@
 package dev.sluice.shell;
 
 import dev.sluice.client.CompactionOptions;
-import java.io.PrintWriter;
-import java.io.Writer;
+import dev.sluice.client.OperationId;
+import dev.sluice.client.OperationTracker.Compaction;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Compactions that an operator asks for. */
 final class CompactionCommands {
+    private static final int ALL = 100;
+
     private CompactionCommands() {}
 
     static List<Object> all(ShellSession session) {
@@ -32,18 +35,22 @@ final class CompactionCommands {
     }
 
     /** Watches it to its end, or as long as nobody interrupts. As JSON there is only how it ended. */
-    private static int watch(ShellSession session, JsonOption json, String app) {
-        session.interruption().reset();
-        boolean quiet = session.json(json);
-        PrintWriter out = quiet ? new PrintWriter(Writer.nullWriter()) : session.out();
-        int percent = required(
-                app,
-                new CompactionWatch(session.admin(), out, session.isLive(), session.interruption()).untilDone(app));
-        if (quiet) {
-            say(session, json, app, percent);
-        } else if (percent < CompactionWatch.ALL) {
+    private static int watch(ShellSession session, JsonOption json, OperationId compaction) {
+        Supplier<Optional<Compaction>> query = session.tracker().followCompaction(compaction);
+        Compaction end = Watch.until(
+                session,
+                json,
+                () -> query.get().orElseThrow(() -> notStarted(compaction.app())),
+                status -> status.percent() >= ALL,
+                (status, display) -> display.showStep(
+                        status.percent() / 10,
+                        List.of(status.app() + " compacted " + Figures.progress(status.percent()))));
+        if (session.json(json)) {
+            say(session, json, end.app(), end.percent());
+        } else if (end.percent() < ALL) {
             session.out()
-                    .println("the compaction goes on; query_manual_compaction -a " + app + " --wait comes back to it");
+                    .println("the compaction goes on; query_manual_compaction -a " + end.app()
+                            + " --wait comes back to it");
         }
         return Shell.DONE;
     }
@@ -55,9 +62,9 @@ final class CompactionCommands {
                 Map.of("app_name", app, "progress", percent));
     }
 
-    private static int required(String app, OptionalInt percent) {
-        return percent.orElseThrow(() -> new ShellFailure("no manual compaction of app '" + app
-                + "' was started: start_manual_compaction -a " + app + " starts one"));
+    private static ShellFailure notStarted(String app) {
+        return new ShellFailure("no manual compaction of app '" + app + "' was started: start_manual_compaction -a "
+                + app + " starts one");
     }
 
     @Command(
@@ -126,13 +133,12 @@ final class CompactionCommands {
         @Override
         public Integer call() {
             String name = app.require(session);
-            session.admin()
-                    .startManualCompaction(
-                            name, new CompactionOptions(targetLevel, bottommost, maxRunning, triggerTime));
+            OperationId started = session.tracker()
+                    .startCompaction(name, new CompactionOptions(targetLevel, bottommost, maxRunning, triggerTime));
             if (!wait || !session.json(json)) {
                 session.say(json, "start manual compaction of app \"" + name + "\" succeed");
             }
-            return wait ? watch(session, json, name) : Shell.DONE;
+            return wait ? watch(session, json, started) : Shell.DONE;
         }
     }
 
@@ -161,9 +167,9 @@ final class CompactionCommands {
         public Integer call() {
             String name = app.require(session);
             if (wait) {
-                return watch(session, json, name);
+                return watch(session, json, OperationId.latestOf(name));
             }
-            say(session, json, name, required(name, session.admin().queryManualCompaction(name)));
+            say(session, json, name, session.admin().queryManualCompaction(name).orElseThrow(() -> notStarted(name)));
             return Shell.DONE;
         }
     }

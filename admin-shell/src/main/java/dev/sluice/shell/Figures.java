@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 /** Figures as a person reads them. */
 public final class Figures {
     private static final Pattern TIME = Pattern.compile("([1-9][0-9]{0,6})([mhd])");
+    private static final int BAR_WIDTH = 30;
 
     private Figures() {}
 
@@ -58,6 +59,11 @@ public final class Figures {
             return time.toSeconds() + "s";
         }
         return minutes % 1440 == 0 ? minutes / 1440 + "d" : minutes % 60 == 0 ? minutes / 60 + "h" : minutes + "m";
+    }
+
+    /** {@code [###############---------------] 50%}. */
+    static String progress(int percent) {
+        return "[" + bar(percent, BAR_WIDTH) + "] " + percent + "%";
     }
 
     /** A bar of that many characters. */

@@ -3,15 +3,17 @@ package dev.sluice.shell;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
+import dev.sluice.client.OperationId;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -63,9 +65,30 @@ final class LoadCommands {
             session.say(json, call.get());
             return Shell.DONE;
         } catch (ClientException e) {
-            return refused(
-                    session, json, verb, e.error(), e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
+            return refused(session, json, verb, e);
         }
+    }
+
+    /** Starts a load, prints {@code started}, and watches that load if asked to. */
+    private static int start(
+            ShellSession session,
+            JsonOption json,
+            String verb,
+            Supplier<OperationId> call,
+            String started,
+            boolean watch) {
+        OperationId load;
+        try {
+            load = call.get();
+        } catch (ClientException e) {
+            return refused(session, json, verb, e);
+        }
+        session.say(json, started);
+        return watch ? watch(session, json, load) : Shell.DONE;
+    }
+
+    private static int refused(ShellSession session, JsonOption json, String verb, ClientException e) {
+        return refused(session, json, verb, e.error(), e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
     }
 
     private static int refused(ShellSession session, JsonOption json, String verb, ErrorCode error, String hint) {
@@ -83,15 +106,20 @@ final class LoadCommands {
     }
 
     /** Watches a load to its end: done if it succeeded. As JSON there is only how it ended. */
-    static int watch(ShellSession session, JsonOption json, String app) {
-        session.interruption().reset();
-        boolean quiet = session.json(json);
-        PrintWriter out = quiet ? new PrintWriter(Writer.nullWriter()) : session.out();
-        LoadStatus end = new LoadWatch(session.admin(), out, session.isLive(), session.interruption()).untilEnded(app);
-        if (quiet) {
+    static int watch(ShellSession session, JsonOption json, OperationId load) {
+        Clock clock = new SystemClock();
+        RateMeter percentMeter = new RateMeter();
+        LoadStatus end = Watch.until(
+                session, json, session.tracker().followLoad(load), LoadStatus::isEnded, (status, display) -> {
+                    LoadView view = new LoadView(status, percentMeter);
+                    percentMeter.record(clock.nowMs(), view.percent());
+                    view.showOn(display);
+                });
+        if (session.json(json)) {
             session.print(json, LoadTables.of(end, LoadTables.ALL, false));
         } else if (!end.isEnded()) {
-            session.out().println("the load goes on; query_bulk_load_status -a " + app + " --watch comes back to it");
+            session.out()
+                    .println("the load goes on; query_bulk_load_status -a " + end.app() + " --watch comes back to it");
         }
         return !end.isEnded() || end.status() == BulkLoadStatus.BLS_SUCCEED ? Shell.DONE : Shell.FAILED;
     }
@@ -176,11 +204,13 @@ final class LoadCommands {
             if (dryRun) {
                 return attempt(session, json, "start", () -> session.admin().forecastBulkLoad(source));
             }
-            int code = attempt(session, json, "start", () -> {
-                session.admin().startBulkLoad(source);
-                return "start bulk load succeed";
-            });
-            return code == Shell.DONE && watch ? watch(session, json, source.app()) : code;
+            return start(
+                    session,
+                    json,
+                    "start",
+                    () -> session.tracker().startLoad(source),
+                    "start bulk load succeed",
+                    watch);
         }
 
         private LoadMode mode() {
@@ -222,18 +252,13 @@ final class LoadCommands {
         public Integer call() {
             String name = app.require();
             if (watch) {
-                return watch(session, json, name);
+                return watch(session, json, OperationId.latestOf(name));
             }
             LoadStatus status;
             try {
                 status = session.admin().queryBulkLoad(name);
             } catch (ClientException e) {
-                return refused(
-                        session,
-                        json,
-                        "query",
-                        e.error(),
-                        e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
+                return refused(session, json, "query", e);
             }
             if (partitionIndex < -1 || partitionIndex >= status.partitions().size()) {
                 return refused(session, json, "query", ErrorCode.ERR_INVALID_PARAMETERS, "invalid partition index");
@@ -386,12 +411,10 @@ final class LoadCommands {
                         + " written since the switch; --hide-writes does it all the same (what is hidden is kept in its "
                         + "generation)");
             }
-            int code = attempt(session, json, "rollback", () -> {
-                session.admin().rollbackBulkLoad(name, target);
-                return "rollback to generation " + target + " begins"
-                        + (hidden > 0 ? ", hides " + Count.of(hidden, "row") : "");
-            });
-            return code == Shell.DONE && watch ? watch(session, json, name) : code;
+            String started = "rollback to generation " + target + " begins"
+                    + (hidden > 0 ? ", hides " + Count.of(hidden, "row") : "");
+            return start(
+                    session, json, "rollback", () -> session.tracker().startRollback(name, target), started, watch);
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 
 /** One look at a load, as lines of text: the app, then its partitions, those with work left first. */
 final class LoadView {
-    private static final int BAR_WIDTH = 30;
+    private static final int PARTITIONS_SHOWN_MAX = 16;
 
     private final LoadStatus status;
     private final Optional<LoadStatus.Transfer> transfer;
@@ -33,12 +33,23 @@ final class LoadView {
         this.percentMeter = percentMeter;
     }
 
+    /** Shows all lines on a terminal. Elsewhere it shows the headline when the status or a tenth of the progress has changed. */
+    void showOn(ProgressDisplay display) {
+        // A failed load ends only after its cleanup, and reports the reason then.
+        boolean hasFailed = status.isEnded() && status.status() != BulkLoadStatus.BLS_SUCCEED;
+        String step = status.status() + " " + (hasFailed ? "ended" : percent() / 10);
+        if (display.isTerminal()) {
+            display.showStep(step, lines(PARTITIONS_SHOWN_MAX));
+        } else {
+            display.showStep(step, hasFailed ? List.of(headline(), "  " + status.hint()) : List.of(headline()));
+        }
+    }
+
     /** {@code orders BLS_DOWNLOADING [####----] 50% 12.3 MiB/s ETA 0:12}. */
     String headline() {
         StringBuilder line = new StringBuilder(status.app() + " " + status.status());
         if (status.loading()) {
-            line.append(" [").append(Figures.bar(percent(), BAR_WIDTH)).append("] ");
-            line.append(percent()).append('%');
+            line.append(' ').append(Figures.progress(percent()));
             if (status.status() == BulkLoadStatus.BLS_DOWNLOADING) {
                 line.append(speed());
             }

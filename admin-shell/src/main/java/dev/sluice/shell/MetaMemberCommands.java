@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,27 +73,31 @@ final class MetaMemberCommands {
         /** Says it to the leader, whoever that is, until it is done; returns what the leader says then. */
         private String untilDone(ShellSession session, String command, HostPort server) {
             long startNs = System.nanoTime();
-            String said = "";
-            session.interruption().reset();
-            while (true) {
-                JsonNode answer = say(session, command, server);
-                String text = answer.path("text").asText();
-                if (answer.path("state").asText().equals("done")) {
-                    return text;
-                }
-                if (!answer.path("state").asText().equals("under_way")) {
-                    throw new ShellFailure(text.isEmpty() ? answer.path("error").asText() : text);
-                }
-                if (!text.equals(said) && !session.json(json)) {
-                    session.out().println(text);
-                    session.out().flush();
-                }
-                said = text;
-                if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(timeoutS)
-                        || session.interruption().await(200)) {
-                    throw new ShellFailure("not done yet: " + text + ". The same command again goes on with it");
-                }
+            AtomicReference<String> printed = new AtomicReference<>("");
+            JsonNode last = Watch.until(
+                    session,
+                    json,
+                    () -> say(session, command, server),
+                    answer -> !isIn("under_way", answer)
+                            || System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(timeoutS),
+                    (answer, display) -> {
+                        String step = answer.path("text").asText();
+                        if (isIn("under_way", answer) && !step.equals(printed.getAndSet(step))) {
+                            display.println(step);
+                        }
+                    });
+            String text = last.path("text").asText();
+            if (isIn("done", last)) {
+                return text;
             }
+            if (isIn("under_way", last)) {
+                throw new ShellFailure("not done yet: " + text + ". The same command again goes on with it");
+            }
+            throw new ShellFailure(text.isEmpty() ? last.path("error").asText() : text);
+        }
+
+        private static boolean isIn(String state, JsonNode answer) {
+            return answer.path("state").asText().equals(state);
         }
 
         private void end(ShellSession session, String text) {

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +36,6 @@ import picocli.CommandLine.Option;
         })
 final class ScrubCommand extends SessionCommand {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final long POLL_MS = 250;
     private static final String RUNNING = "running";
     private static final String INTACT = "intact";
 
@@ -64,14 +64,18 @@ final class ScrubCommand extends SessionCommand {
         String name = app.isEmpty() ? session.requireTableName() : app;
         QueryConfigResponse config = session.admin().queryConfig(name);
         Map<HostPort, List<Gpid>> members = members(config);
-        session.interruption().reset();
         List<Result> results = new ArrayList<>();
-        members.forEach((server, gpids) -> results.addAll(ask(server, gpids, status ? "status" : "start")));
-        while (wait && count(results, RUNNING) > 0) {
-            if (session.interruption().await(POLL_MS)) {
-                throw new ShellFailure("the scrub continues; 'scrub -a " + name + " --status --wait' shows its result");
+        Supplier<Long> running = () -> {
+            if (results.isEmpty()) {
+                members.forEach((server, gpids) -> results.addAll(ask(server, gpids, status ? "status" : "start")));
+            } else {
+                refresh(results);
             }
-            refresh(results);
+            return count(results, RUNNING);
+        };
+        long unfinished = Watch.until(session, json, running, count -> !wait || count == 0, (count, display) -> {});
+        if (wait && unfinished > 0) {
+            throw new ShellFailure("the scrub continues; 'scrub -a " + name + " --status --wait' shows its result");
         }
         TextTable table = TextTable.columns("scrub", "replica", "state", "message");
         results.forEach(each -> table.add(each.gpid() + "@" + each.server(), each.state(), each.message()));

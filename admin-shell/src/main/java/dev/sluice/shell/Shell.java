@@ -32,7 +32,7 @@ final class Shell {
         this.commands = new CommandLine(new Root());
         List<Object> all = new ArrayList<>();
         all.addAll(ClusterCommands.all(session));
-        all.addAll(CheckpointCommands.all(session));
+        all.addAll(MetaImageCommands.all(session));
         all.add(new ForgetNodeCommand(session));
         all.addAll(MetaMemberCommands.all(session));
         all.addAll(ReplicaServerCommands.all(session));
@@ -45,7 +45,7 @@ final class Shell {
         all.addAll(DataCommands.all(session));
         all.addAll(ScanCommands.all(session));
         all.addAll(LoadCommands.all(session));
-        all.addAll(SaveCommands.all(session));
+        all.addAll(CheckpointCommands.all(session));
         all.addAll(EpochCommands.all(session));
         all.addAll(StoredCheckpointCommands.all(session));
         all.addAll(ScheduleCommands.all(session));

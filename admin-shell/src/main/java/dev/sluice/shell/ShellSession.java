@@ -2,6 +2,7 @@ package dev.sluice.shell;
 
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.Epochs;
+import dev.sluice.client.OperationTracker;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.command.JsonText;
@@ -44,6 +45,10 @@ final class ShellSession {
 
     AdminClient admin() {
         return client.admin();
+    }
+
+    OperationTracker tracker() {
+        return new OperationTracker(client.admin());
     }
 
     Epochs epochs() {

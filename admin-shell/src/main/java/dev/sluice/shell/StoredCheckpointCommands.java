@@ -9,6 +9,7 @@ import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.CheckpointSource;
+import dev.sluice.client.OperationId;
 import dev.sluice.client.StoredCheckpoint;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.TextTable;
@@ -196,8 +197,8 @@ final class StoredCheckpointCommands {
                 PegasusBackup table = PegasusBackup.open(from.store(), from.path());
                 FileSetLocation location = FileSetLocation.parse(to.path(), BACKUPS, app);
                 PrintStream terminal = System.err;
-                try (ProgressLine line =
-                        new ProgressLine("Reading the backup", 100, "percent", terminal, session.isLive())) {
+                try (TaskProgress line =
+                        new TaskProgress("Reading the backup", 100, "percent", terminal, session.isLive())) {
                     AtomicLong shown = new AtomicLong();
                     new BackupSet(table, to.store(), location, temporary, System.currentTimeMillis())
                             .build(0, stop, progress -> {
@@ -241,16 +242,15 @@ final class StoredCheckpointCommands {
             if (through != null) {
                 from = importBackup(from, ServerPath.of(through));
             }
-            int appId = session.admin()
-                    .checkpoints()
-                    .restore(app, new CheckpointSource(from, epoch, savedApp, replicaCount));
+            OperationId load =
+                    session.tracker().startRestore(app, new CheckpointSource(from, epoch, savedApp, replicaCount));
             if (watch) {
-                return LoadCommands.watch(session, json, app);
+                return LoadCommands.watch(session, json, load);
             }
             session.say(
                     json,
                     "app '" + app + "' is being restored; 'query_bulk_load_status -a " + app + " --watch' shows it",
-                    Map.of("app_id", appId, "app_name", app));
+                    Map.of("app_id", load.appId(), "app_name", app));
             return Shell.DONE;
         }
     }

@@ -29,6 +29,10 @@ public final class AdminClient {
         this.async = async;
     }
 
+    AsyncAdminClient async() {
+        return async;
+    }
+
     /** The meta servers that the client knows: those it was given, and the leaders that they named. */
     public List<HostPort> metaServers() {
         return async.metaServers();

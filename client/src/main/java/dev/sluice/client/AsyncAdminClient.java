@@ -70,6 +70,7 @@ import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -425,6 +426,10 @@ public final class AsyncAdminClient {
      * option that the cluster does not take.
      */
     public CompletableFuture<Void> startManualCompaction(String app, CompactionOptions options) {
+        return sendCompaction(app, options).thenAccept(reply -> {});
+    }
+
+    CompletableFuture<StartManualCompactResponse> sendCompaction(String app, CompactionOptions options) {
         StartManualCompactRequest request = new StartManualCompactRequest()
                 .setAppName(app)
                 .setTargetLevel(options.targetLevel())
@@ -434,12 +439,11 @@ public final class AsyncAdminClient {
             request.setTriggerTime(options.triggerTimeSeconds());
         }
         return calls.callOnce(
-                        "start manual compaction of app '" + app + "'",
-                        AdminRpcs.START_MANUAL_COMPACT,
-                        request,
-                        StartManualCompactResponse::getErr,
-                        StartManualCompactResponse::getHintMsg)
-                .thenAccept(reply -> {});
+                "start manual compaction of app '" + app + "'",
+                AdminRpcs.START_MANUAL_COMPACT,
+                request,
+                StartManualCompactResponse::getErr,
+                StartManualCompactResponse::getHintMsg);
     }
 
     /**
@@ -450,19 +454,22 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} or {@code ERR_APP_DROPPED} if there is no such app.
      */
     public CompletableFuture<OptionalInt> queryManualCompaction(String app) {
-        String what = "manual compaction of app '" + app + "'";
+        return query(new QueryManualCompactRequest(app))
+                .thenApply(reply ->
+                        reply.map(found -> OptionalInt.of(found.getProgress())).orElse(OptionalInt.empty()));
+    }
+
+    /** Empty if no compaction was started. */
+    CompletableFuture<Optional<QueryManualCompactResponse>> query(QueryManualCompactRequest request) {
+        String what = "manual compaction of app '" + request.getAppName() + "'";
         return calls.metas()
-                .call(
-                        what,
-                        AdminRpcs.QUERY_MANUAL_COMPACT_STATUS,
-                        new QueryManualCompactRequest().setAppName(app),
-                        QueryManualCompactResponse::getErr)
+                .call(what, AdminRpcs.QUERY_MANUAL_COMPACT_STATUS, request, QueryManualCompactResponse::getErr)
                 .thenApply(reply -> {
                     if (Wire.error(reply.getErr()) == ErrorCode.ERR_INVALID_STATE) {
-                        return OptionalInt.empty();
+                        return Optional.empty();
                     }
                     AdminCalls.expectOk(what, reply.getErr(), reply.getHintMsg());
-                    return OptionalInt.of(reply.getProgress());
+                    return Optional.of(reply);
                 });
     }
 
@@ -612,8 +619,11 @@ public final class AsyncAdminClient {
      * or cannot be read. The hint says more.
      */
     public CompletableFuture<Void> startBulkLoad(LoadSource source) {
-        return start("start bulk load of app '" + source.app() + "'", request(source))
-                .thenAccept(hint -> {});
+        return sendLoad(source).thenAccept(reply -> {});
+    }
+
+    CompletableFuture<StartBulkLoadResponse> sendLoad(LoadSource source) {
+        return start("start bulk load of app '" + source.app() + "'", request(source));
     }
 
     /**
@@ -625,8 +635,9 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<String> forecastBulkLoad(LoadSource source) {
         return start(
-                "dry run of a bulk load of app '" + source.app() + "'",
-                request(source).setDryRun(true));
+                        "dry run of a bulk load of app '" + source.app() + "'",
+                        request(source).setDryRun(true))
+                .thenApply(StartBulkLoadResponse::getHintMsg);
     }
 
     private static StartBulkLoadRequest request(LoadSource source) {
@@ -652,23 +663,25 @@ public final class AsyncAdminClient {
      * @param generation id of the load that made it; 0 for the rows that the app began with
      */
     public CompletableFuture<Void> rollbackBulkLoad(String app, long generation) {
-        return start(
-                        "rollback of app '" + app + "' to generation " + generation,
-                        new StartBulkLoadRequest()
-                                .setAppName(app)
-                                .setMode(LoadMode.ROLLBACK.getValue())
-                                .setRollbackTo(generation))
-                .thenAccept(hint -> {});
+        return sendRollback(app, generation).thenAccept(reply -> {});
     }
 
-    private CompletableFuture<String> start(String what, StartBulkLoadRequest request) {
+    CompletableFuture<StartBulkLoadResponse> sendRollback(String app, long generation) {
+        return start(
+                "rollback of app '" + app + "' to generation " + generation,
+                new StartBulkLoadRequest()
+                        .setAppName(app)
+                        .setMode(LoadMode.ROLLBACK.getValue())
+                        .setRollbackTo(generation));
+    }
+
+    private CompletableFuture<StartBulkLoadResponse> start(String what, StartBulkLoadRequest request) {
         return calls.callOnce(
-                        what,
-                        AdminRpcs.START_BULK_LOAD,
-                        request,
-                        StartBulkLoadResponse::getErr,
-                        StartBulkLoadResponse::getHintMsg)
-                .thenApply(StartBulkLoadResponse::getHintMsg);
+                what,
+                AdminRpcs.START_BULK_LOAD,
+                request,
+                StartBulkLoadResponse::getErr,
+                StartBulkLoadResponse::getHintMsg);
     }
 
     /**
@@ -693,18 +706,18 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
     public CompletableFuture<LoadStatus> queryBulkLoad(String app) {
-        String what = "query bulk load of app '" + app + "'";
+        return query(new QueryBulkLoadRequest(app)).thenApply(LoadStatus::of);
+    }
+
+    CompletableFuture<QueryBulkLoadResponse> query(QueryBulkLoadRequest request) {
+        String what = "query bulk load of app '" + request.getAppName() + "'";
         return calls.metas()
-                .call(
-                        what,
-                        AdminRpcs.QUERY_BULK_LOAD_STATUS,
-                        new QueryBulkLoadRequest().setAppName(app),
-                        QueryBulkLoadResponse::getErr)
+                .call(what, AdminRpcs.QUERY_BULK_LOAD_STATUS, request, QueryBulkLoadResponse::getErr)
                 .thenApply(reply -> {
                     if (!LoadStatus.isAnswer(reply)) {
                         AdminCalls.expectOk(what, reply.getErr(), reply.getHintMsg());
                     }
-                    return LoadStatus.of(reply);
+                    return reply;
                 });
     }
 

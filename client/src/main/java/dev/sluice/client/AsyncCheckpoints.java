@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.admin.AddBackupPolicyRequest;
 import dev.sluice.wire.admin.BackupChangeResponse;
+import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPolicies;
 import dev.sluice.wire.admin.CancelBackupAppRequest;
 import dev.sluice.wire.admin.CancelBackupAppResponse;
@@ -53,34 +54,36 @@ public final class AsyncCheckpoints {
      * @param directory a URI such as {@code s3://bucket/path}, or an absolute path
      */
     public CompletableFuture<Long> start(String app, String directory) {
-        return start(new StartBackupAppRequest().setAppName(app).setPlace(directory));
+        return sendStart(app, directory, false).thenApply(StartBackupAppResponse::getBackupId);
     }
 
     /** The same, but all rows are written, whatever the directory has. */
     public CompletableFuture<Long> startFull(String app, String directory) {
-        return start(
-                new StartBackupAppRequest().setAppName(app).setPlace(directory).setFull(true));
+        return sendStart(app, directory, true).thenApply(StartBackupAppResponse::getBackupId);
     }
 
-    private CompletableFuture<Long> start(StartBackupAppRequest request) {
+    CompletableFuture<StartBackupAppResponse> sendStart(String app, String directory, boolean isFull) {
+        StartBackupAppRequest request =
+                new StartBackupAppRequest().setAppName(app).setPlace(directory);
         return calls.callOnce(
-                        "checkpoint of app '" + request.getAppName() + "'",
-                        AdminRpcs.START_BACKUP_APP,
-                        request,
-                        StartBackupAppResponse::getErr,
-                        StartBackupAppResponse::getHintMessage)
-                .thenApply(StartBackupAppResponse::getBackupId);
+                "checkpoint of app '" + app + "'",
+                AdminRpcs.START_BACKUP_APP,
+                isFull ? request.setFull(true) : request,
+                StartBackupAppResponse::getErr,
+                StartBackupAppResponse::getHintMessage);
     }
 
     /** The last checkpoint of an app; empty if there was none, or no such app. One that failed is an answer, too. */
     public CompletableFuture<Optional<CheckpointStatus>> query(String app) {
+        return query(app, new QueryBackupStatusRequest().setAppName(app))
+                .thenApply(item -> item.map(CheckpointStatus::of));
+    }
+
+    /** @param app the name for error messages; the request may name the app by its id */
+    CompletableFuture<Optional<BackupItem>> query(String app, QueryBackupStatusRequest request) {
         String what = "query checkpoint of app '" + app + "'";
         return calls.metas()
-                .call(
-                        what,
-                        AdminRpcs.QUERY_BACKUP_STATUS,
-                        new QueryBackupStatusRequest().setAppName(app),
-                        QueryBackupStatusResponse::getErr)
+                .call(what, AdminRpcs.QUERY_BACKUP_STATUS, request, QueryBackupStatusResponse::getErr)
                 .thenApply(reply -> {
                     if (Wire.error(reply.getErr()) == ErrorCode.ERR_INVALID_PARAMETERS) {
                         return Optional.empty();
@@ -88,7 +91,7 @@ public final class AsyncCheckpoints {
                     AdminCalls.expectOk(what, reply.getErr(), reply.getHintMessage());
                     return reply.getBackupItems() == null
                             ? Optional.empty()
-                            : reply.getBackupItems().stream().findFirst().map(CheckpointStatus::of);
+                            : reply.getBackupItems().stream().findFirst();
                 });
     }
 
@@ -258,17 +261,20 @@ public final class AsyncCheckpoints {
      * @param newApp empty: the name that the app had
      */
     public CompletableFuture<Integer> restore(String newApp, CheckpointSource source) {
+        return sendRestore(newApp, source).thenApply(CreateAppResponse::getAppid);
+    }
+
+    CompletableFuture<CreateAppResponse> sendRestore(String newApp, CheckpointSource source) {
         return calls.callOnce(
-                        "restore of app '" + newApp + "'",
-                        AdminRpcs.START_RESTORE,
-                        new StartRestoreRequest()
-                                .setNewAppName(newApp)
-                                .setPlace(source.directory())
-                                .setTimeStamp(source.epoch())
-                                .setAppName(source.savedApp())
-                                .setReplicaCount(source.replicaCount()),
-                        CreateAppResponse::getErr,
-                        CreateAppResponse::getHintMessage)
-                .thenApply(CreateAppResponse::getAppid);
+                "restore of app '" + newApp + "'",
+                AdminRpcs.START_RESTORE,
+                new StartRestoreRequest()
+                        .setNewAppName(newApp)
+                        .setPlace(source.directory())
+                        .setTimeStamp(source.epoch())
+                        .setAppName(source.savedApp())
+                        .setReplicaCount(source.replicaCount()),
+                CreateAppResponse::getErr,
+                CreateAppResponse::getHintMessage);
     }
 }

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,9 +22,9 @@ import java.util.Optional;
 final class BackupImport {
     private final PegasusBackup backup;
     private final StopSignal stop;
-    private final LiveLine line;
+    private final ProgressDisplay line;
 
-    BackupImport(PegasusBackup backup, StopSignal stop, LiveLine line) {
+    BackupImport(PegasusBackup backup, StopSignal stop, ProgressDisplay line) {
         this.backup = backup;
         this.stop = stop;
         this.line = line;

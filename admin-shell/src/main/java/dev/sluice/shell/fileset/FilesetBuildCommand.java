@@ -13,6 +13,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
@@ -182,7 +183,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         return chosen != null ? chosen : badRowsFile == null ? 0 : BAD_ROWS_SET_ASIDE_MAX;
     }
 
-    private static Consumer<BuildProgress> show(LiveLine line, long startMs) {
+    private static Consumer<BuildProgress> show(ProgressDisplay line, long startMs) {
         SystemClock clock = new SystemClock();
         BuildText text = new BuildText();
         return progress -> {

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -59,7 +60,7 @@ final class FilesetCopyCommand implements Callable<Integer> {
         });
     }
 
-    private void copy(OpenSet old, StopSignal stop, LiveLine line)
+    private void copy(OpenSet old, StopSignal stop, ProgressDisplay line)
             throws SourceException, IOException, StoppedException {
         OpenSet copy = old.below(to);
         if (copy.isAt(old)) {
@@ -84,7 +85,7 @@ final class FilesetCopyCommand implements Callable<Integer> {
         out.flush();
     }
 
-    private static LongConsumer show(LiveLine line, long startMs) {
+    private static LongConsumer show(ProgressDisplay line, long startMs) {
         AtomicLong copied = new AtomicLong();
         return bytes -> {
             long elapsedMs = new SystemClock().nowMs() - startMs;

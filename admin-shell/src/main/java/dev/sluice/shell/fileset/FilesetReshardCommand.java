@@ -17,6 +17,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -126,7 +127,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
         return target;
     }
 
-    private void reshard(OpenSet old, OpenSet target, StopSignal stop, LiveLine line)
+    private void reshard(OpenSet old, OpenSet target, StopSignal stop, ProgressDisplay line)
             throws SourceException, IOException, StoppedException {
         FileSetSource.Description described = old.source().readAll();
         BulkLoadInfo info = described.info();
@@ -173,7 +174,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
                 : 0;
     }
 
-    private static Consumer<BuildProgress> show(LiveLine line, long startMs, long rowsTotal) {
+    private static Consumer<BuildProgress> show(ProgressDisplay line, long startMs, long rowsTotal) {
         SystemClock clock = new SystemClock();
         return progress -> {
             long elapsedMs = clock.nowMs() - startMs;

@@ -21,6 +21,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -119,7 +120,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
         private final OpenSet opened;
         private final BulkLoadInfo info;
         private final StopSignal stop;
-        private final LiveLine line;
+        private final ProgressDisplay line;
         private final PartitionVerifier verifier = new PartitionVerifier(files);
         private final AtomicLong rows = new AtomicLong();
         private final AtomicLong bytes = new AtomicLong();
@@ -127,7 +128,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
         private final AtomicInteger faults = new AtomicInteger();
         private final long startMs = new SystemClock().nowMs();
 
-        Run(OpenSet opened, BulkLoadInfo info, StopSignal stop, LiveLine line) {
+        Run(OpenSet opened, BulkLoadInfo info, StopSignal stop, ProgressDisplay line) {
             this.opened = opened;
             this.info = info;
             this.stop = stop;

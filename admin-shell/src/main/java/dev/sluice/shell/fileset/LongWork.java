@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.shell.ConsoleCheck;
+import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 
@@ -11,12 +12,12 @@ import java.io.PrintWriter;
 @FunctionalInterface
 interface LongWork {
     /** Returns the exit code. */
-    int run(StopSignal stop, LiveLine line) throws SourceException, IOException, StoppedException;
+    int run(StopSignal stop, ProgressDisplay line) throws SourceException, IOException, StoppedException;
 
     /** Runs it, and says in one line why it did not end well. */
     static int run(PrintWriter err, String whenStopped, LongWork work) {
         StopSignal stop = new StopSignal();
-        LiveLine line = new LiveLine(err, ConsoleCheck.isTerminal());
+        ProgressDisplay line = new ProgressDisplay(err, ConsoleCheck.isTerminal());
         try (StopOnExit ignored = new StopOnExit(stop)) {
             return work.run(stop, line);
         } catch (SourceException | IOException e) {

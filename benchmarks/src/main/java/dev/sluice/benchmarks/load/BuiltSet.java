@@ -10,7 +10,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ record BuiltSet(LoadRows rows, Path root, String cluster, String app, List<Path>
                         new BulkLoadInfo(0, app, partitions), temporary, System.currentTimeMillis())
                 .withSst(sst);
         AtomicLong shown = new AtomicLong();
-        try (ProgressLine line = Progress.of("Building " + root.getFileName(), rows.rows(), "rows")) {
+        try (TaskProgress line = Progress.of("Building " + root.getFileName(), rows.rows(), "rows")) {
             BuildResult built = new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options)
                     .build(rows.source(), stop, now -> {
                         long done = (long) (now.fraction() * rows.rows());

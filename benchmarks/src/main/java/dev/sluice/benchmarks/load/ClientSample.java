@@ -4,7 +4,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.RowWriter;
 import dev.sluice.client.Table;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -23,7 +23,7 @@ record ClientSample(long rows, double seconds, long rowsOfSet) {
     static ClientSample write(Table table, LoadRows set, double secondsMax, StopSignal stop) throws StoppedException {
         long row = 0;
         long start = System.nanoTime();
-        try (ProgressLine line = Progress.of("The same rows through the client (sample)", -1, "rows");
+        try (TaskProgress line = Progress.of("The same rows through the client (sample)", -1, "rows");
                 RowWriter writer = new RowWriter(table, WRITES_IN_FLIGHT_MAX)) {
             while (row < set.rows() && (System.nanoTime() - start) / 1e9 < secondsMax) {
                 writer.put(LoadRows.hashKey(row), LoadRows.sortKey(), set.value(row));

@@ -10,7 +10,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.shell.Figures;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import dev.sluice.shell.fileset.ByteSize;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
@@ -232,7 +232,7 @@ public final class LoadBenchmark implements Callable<Integer> {
 
     private double copy(Path directory, BuiltSet set) throws IOException, StoppedException {
         long bytes = set.bytes() * Cluster.REPLICAS;
-        try (ProgressLine line = Progress.of("Copying with fsync", bytes, "bytes")) {
+        try (TaskProgress line = Progress.of("Copying with fsync", bytes, "bytes")) {
             return new CopyLimit(set.sst(), Cluster.REPLICAS, stop).run(directory.resolve("copies"), line::add) / 1e9;
         }
     }

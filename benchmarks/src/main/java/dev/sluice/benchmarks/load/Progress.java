@@ -1,7 +1,7 @@
 package dev.sluice.benchmarks.load;
 
 import dev.sluice.shell.ConsoleCheck;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import java.io.PrintStream;
 
 /** Progress of the steps of a run, beside its results. */
@@ -11,7 +11,7 @@ final class Progress {
     private Progress() {}
 
     /** @param total of the units; -1 if it is not known */
-    static ProgressLine of(String task, long total, String unit) {
-        return new ProgressLine(task, total, unit, STREAM, ConsoleCheck.isTerminal());
+    static TaskProgress of(String task, long total, String unit) {
+        return new TaskProgress(task, total, unit, STREAM, ConsoleCheck.isTerminal());
     }
 }

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 
 /**
@@ -45,7 +45,7 @@ record TimedLoad(long startNanos, long unpublishedNanos, long succeededNanos, lo
         long unpublished = start;
         long succeeded = 0;
         long shown = 0;
-        try (ProgressLine line = Progress.of(title, bytes, "bytes")) {
+        try (TaskProgress line = Progress.of(title, bytes, "bytes")) {
             admin.startBulkLoad(source);
             while (true) {
                 long asked = System.nanoTime();

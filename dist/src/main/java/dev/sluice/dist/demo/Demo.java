@@ -24,7 +24,7 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.shell.ConsoleCheck;
-import dev.sluice.shell.ProgressLine;
+import dev.sluice.shell.TaskProgress;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -130,7 +130,7 @@ final class Demo {
                 BuildOptions.of(new BulkLoadInfo(appId, APP, partitions), temporary, System.currentTimeMillis());
         AtomicLong shown = new AtomicLong();
         try (RowSource rows = input.open();
-                ProgressLine line = new ProgressLine("Building from " + input.name(), 100, "%", progress, live)) {
+                TaskProgress line = new TaskProgress("Building from " + input.name(), 100, "%", progress, live)) {
             return new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options)
                     .build(rows, new StopSignal(), now -> {
                         long done = (long) (now.fraction() * 100);
@@ -143,7 +143,7 @@ final class Demo {
         long shown = 0;
         long quietSinceNanos = System.nanoTime();
         String lastSaid = "";
-        try (ProgressLine line = new ProgressLine("Loading", bytes, "bytes", progress, live)) {
+        try (TaskProgress line = new TaskProgress("Loading", bytes, "bytes", progress, live)) {
             LoadStatus status = admin.queryBulkLoad(APP);
             while (!status.isEnded()) {
                 long done = bytes * status.downloadPercent() / 100;
@@ -168,7 +168,7 @@ final class Demo {
     private boolean readBack(Table table, BuildResult built) throws IOException {
         long wrong = 0;
         long start = System.nanoTime();
-        try (ProgressLine line = new ProgressLine("Reading back", built.rows(), "rows", progress, live)) {
+        try (TaskProgress line = new TaskProgress("Reading back", built.rows(), "rows", progress, live)) {
             for (ReadBack pass : ReadBack.passes(table, built.duplicates())) {
                 readBack(pass, line);
                 long wrongInPass = pass.finish();
@@ -186,7 +186,7 @@ final class Demo {
         return wrong == 0;
     }
 
-    private void readBack(ReadBack pass, ProgressLine line) throws IOException {
+    private void readBack(ReadBack pass, TaskProgress line) throws IOException {
         try (RowSource rows = input.open()) {
             Row row = nextGood(rows);
             while (row != null) {

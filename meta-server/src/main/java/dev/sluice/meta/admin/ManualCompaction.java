@@ -50,7 +50,8 @@ final class ManualCompaction {
 
     QueryManualCompactResponse query(MetaState state, QueryManualCompactRequest request) {
         String name = request.getAppName();
-        Optional<App> found = state.findApp(name);
+        Optional<App> found =
+                request.isSetAppId() ? state.findApp(request.getAppId()).filter(App::isAvailable) : state.findApp(name);
         if (found.isEmpty()) {
             return queryReply(ErrorCode.ERR_APP_NOT_EXIST, absent(name));
         }
@@ -60,7 +61,11 @@ final class ManualCompaction {
             return queryReply(ErrorCode.ERR_INVALID_STATE, "app " + name + " is not manual compaction");
         }
         int percent = percentDone(app, state.partitionsOf(app.id()), care.view(state), trigger.getAsLong());
-        return queryReply(ErrorCode.ERR_OK, SUCCEED).setProgress(percent);
+        return queryReply(ErrorCode.ERR_OK, SUCCEED)
+                .setProgress(percent)
+                .setAppId(app.id())
+                .setAppName(app.name())
+                .setTriggerTime(trigger.getAsLong());
     }
 
     static QueryManualCompactResponse queryReply(ErrorCode error, String hint) {
@@ -99,10 +104,12 @@ final class ManualCompaction {
                     "app " + name + " has the env " + DISABLED
                             + "=true: delete it, or set it to false, and start again");
         }
-        SortedMap<String, String> envs =
-                envs(request, request.isSetTriggerTime() ? request.getTriggerTime() : next(app, nowSecond));
+        long trigger = request.isSetTriggerTime() ? request.getTriggerTime() : next(app, nowSecond);
+        SortedMap<String, String> envs = envs(request, trigger);
         Optional<String> problem = AppEnvs.findProblem(envs);
-        return problem.isPresent() ? refuse(ErrorCode.ERR_INVALID_PARAMETERS, problem.get()) : store(app, envs);
+        return problem.isPresent()
+                ? refuse(ErrorCode.ERR_INVALID_PARAMETERS, problem.get())
+                : store(app, trigger, envs);
     }
 
     private static SortedMap<String, String> envs(StartManualCompactRequest request, long trigger) {
@@ -119,9 +126,10 @@ final class ManualCompaction {
     }
 
     /** All of it is one record: no replica sees the trigger of one request with the level of another. */
-    private static Decision<StartManualCompactResponse> store(App app, SortedMap<String, String> envs) {
+    private static Decision<StartManualCompactResponse> store(App app, long trigger, SortedMap<String, String> envs) {
         envs.entrySet().removeIf(env -> env.getValue().equals(app.envs().get(env.getKey())));
-        StartManualCompactResponse reply = startReply(ErrorCode.ERR_OK, SUCCEED);
+        StartManualCompactResponse reply =
+                startReply(ErrorCode.ERR_OK, SUCCEED).setAppId(app.id()).setTriggerTime(trigger);
         return envs.isEmpty()
                 ? Decision.reply(reply)
                 : Decision.record(reply, new AppEnvsChanged(app.id(), envs, List.of()));

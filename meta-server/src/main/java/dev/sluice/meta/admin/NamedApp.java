@@ -37,10 +37,20 @@ public final class NamedApp {
 
     /** The envs of the app; none if the call is about none, or one that is not there. */
     public static Map<String, String> envsOf(MetaState state, TBase<?, ?> request) {
+        return find(state, request).<Map<String, String>>map(App::envs).orElse(Map.of());
+    }
+
+    private static Optional<App> find(MetaState state, TBase<?, ?> request) {
+        // The handlers ignore the name if there is an id, so the name must not grant access then.
+        if (request instanceof QueryBulkLoadRequest query && query.isSetAppId()) {
+            return state.findApp(query.getAppId());
+        }
+        if (request instanceof QueryManualCompactRequest query && query.isSetAppId()) {
+            return state.findApp(query.getAppId());
+        }
         Function<TBase<?, ?>, @Nullable String> naming = NAMES.get(request.getClass());
         String name = naming == null ? null : naming.apply(request);
-        Optional<App> app = name == null ? Optional.empty() : state.findApp(name);
-        return app.<Map<String, String>>map(App::envs).orElse(Map.of());
+        return name == null ? Optional.empty() : state.findApp(name);
     }
 
     private static Map<Class<?>, Function<TBase<?, ?>, @Nullable String>> names() {

@@ -130,7 +130,7 @@ public final class CheckpointHandlers {
                 app.name(),
                 wallMs);
         return Decision.record(
-                started(ErrorCode.ERR_OK, "").setBackupId(epoch),
+                started(ErrorCode.ERR_OK, "").setBackupId(epoch).setAppId(app.id()),
                 new SaveStarted(request.isFull() ? save : CheckpointParents.choose(state, save)));
     }
 

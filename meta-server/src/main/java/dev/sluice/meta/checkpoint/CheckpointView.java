@@ -22,6 +22,7 @@ final class CheckpointView {
         return new BackupItem()
                 .setBackupId(save.epoch())
                 .setAppName(state.requireApp(save.appId()).name())
+                .setAppId(save.appId())
                 .setProviderType(save.provider())
                 .setBackupPath(save.root())
                 .setStartTimeMs(save.startedAtMs())

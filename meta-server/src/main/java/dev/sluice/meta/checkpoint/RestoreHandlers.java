@@ -172,10 +172,11 @@ public final class RestoreHandlers {
             if (full.isPresent()) {
                 return Decision.reply(refused(ErrorCode.ERR_INVALID_PARAMETERS, full.get()));
             }
+            LoadPlan plan = plan(state, wallMs, failed, found);
             return Decision.record(
-                    refused(ErrorCode.ERR_OK, "").setAppid(failed.id()),
+                    refused(ErrorCode.ERR_OK, "").setAppid(failed.id()).setLoadId(plan.loadId()),
                     envsOf(failed, found.info),
-                    new LoadStarted(plan(state, wallMs, failed, found)));
+                    new LoadStarted(plan));
         }
         Decision<CreateAppResponse> created = creation.apply(appOf(name, request.getReplicaCount(), found.info))
                 .decide(state, wallMs);
@@ -190,8 +191,9 @@ public final class RestoreHandlers {
         }
         List<MetaRecord> records = new ArrayList<>(created.records());
         MetaState after = state.replay(records);
-        records.add(new LoadStarted(plan(after, wallMs, after.requireApp(after.lastAppId()), found)));
-        return new Decision<>(created.reply(), records);
+        LoadPlan plan = plan(after, wallMs, after.requireApp(after.lastAppId()), found);
+        records.add(new LoadStarted(plan));
+        return new Decision<>(created.reply().setLoadId(plan.loadId()), records);
     }
 
     /** The app may have been made for another checkpoint. */

@@ -127,7 +127,9 @@ public final class LoadHandlers {
         return leader.submit((state, wallMs) -> {
             try {
                 LoadPlan plan = check.plan(state, wallMs, source, options);
-                return driver.faults().propose(started(ErrorCode.ERR_OK, ""), List.of(new LoadStarted(plan)));
+                StartBulkLoadResponse reply =
+                        started(ErrorCode.ERR_OK, "").setAppId(plan.appId()).setLoadId(plan.loadId());
+                return driver.faults().propose(reply, List.of(new LoadStarted(plan)));
             } catch (Refusal e) {
                 return Decision.reply(refused(e));
             }
@@ -195,16 +197,20 @@ public final class LoadHandlers {
 
     private QueryBulkLoadResponse query(MetaState state, QueryBulkLoadRequest request) {
         String name = request.getAppName();
-        App app = state.findApp(name).orElse(null);
+        App app = (request.isSetAppId()
+                        ? state.findApp(request.getAppId()).filter(App::isAvailable)
+                        : state.findApp(name))
+                .orElse(null);
         if (app == null) {
             return notQueried(ErrorCode.ERR_APP_NOT_EXIST).setAppName(name).setHintMsg(unknown(name));
         }
         LoadQuery query = new LoadQuery(
-                name, app.maxReplicaCount(), driver.nodes()::isLive, driver.turns()::mayPublish, this::keptForMs);
+                app.name(), app.maxReplicaCount(), driver.nodes()::isLive, driver.turns()::mayPublish, this::keptForMs);
         return state.loads()
                 .find(app.id())
-                .map(load -> query.of(load, driver.reportsOf(load)))
-                .orElseGet(() -> query.withoutLoad(app.partitionCount()));
+                .map(load -> query.of(load, driver.reportsOf(load)).setLoadId(load.loadId()))
+                .orElseGet(() -> query.withoutLoad(app.partitionCount()))
+                .setAppId(app.id());
     }
 
     /** How much of each partition its slowest member has, in percent; on the leader's event loop. */

@@ -8,12 +8,14 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.AppRecord.MaxReplicaCountSet;
+import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.DropAppOptions;
 import dev.sluice.wire.admin.DropAppRequest;
 import dev.sluice.wire.admin.QueryManualCompactRequest;
 import dev.sluice.wire.admin.QueryManualCompactResponse;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -131,6 +133,20 @@ class CompactionRequestsTest {
         assertThat(reply.getErr().name()).isEqualTo("ERR_INVALID_PARAMETERS");
         assertThat(reply.getHintMsg()).isEqualTo(hint);
         assertThat(envs()).isEmpty();
+    }
+
+    @Test
+    void theRightsForAQueryByIdAreThoseOfTheAppWithThatId() {
+        set(LIMIT, "2");
+        int otherId = meta.create("other");
+        MetaState state = meta.leader.state();
+
+        assertThat(NamedApp.envsOf(state, new QueryManualCompactRequest("other").setAppId(appId)))
+                .containsKey(LIMIT);
+        assertThat(NamedApp.envsOf(state, new QueryManualCompactRequest("orders").setAppId(otherId)))
+                .isEmpty();
+        assertThat(NamedApp.envsOf(state, new QueryBulkLoadRequest("orders").setAppId(otherId)))
+                .isEmpty();
     }
 
     @Test

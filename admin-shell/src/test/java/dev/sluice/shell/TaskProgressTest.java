@@ -7,13 +7,13 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
-class ProgressLineTest {
+class TaskProgressTest {
     private final ByteArrayOutputStream screen = new ByteArrayOutputStream();
     private final PrintStream stream = new PrintStream(screen, true, UTF_8);
 
     @Test
     void withoutATerminalOneLineSaysWhatWasDone() {
-        try (ProgressLine progress = new ProgressLine("Reading rows back", 2_000, "rows", stream, false)) {
+        try (TaskProgress progress = new TaskProgress("Reading rows back", 2_000, "rows", stream, false)) {
             progress.add(1_500);
             progress.add(500);
         }
@@ -23,7 +23,7 @@ class ProgressLineTest {
 
     @Test
     void onATerminalThereIsABar() {
-        try (ProgressLine progress = new ProgressLine("Reading", 2_000, "rows", stream, true)) {
+        try (TaskProgress progress = new TaskProgress("Reading", 2_000, "rows", stream, true)) {
             progress.add(2_000);
         }
 

@@ -1,0 +1,16 @@
+package dev.sluice.client;
+
+/**
+ * Identifies one load, app checkpoint or manual compaction, whatever happens to the name of its app. Internal, see {@link
+ * OperationTracker}.
+ *
+ * @param app the name of the app when the operation was started or found
+ * @param appId 0 if the server did not report it, as earlier releases do not
+ * @param id the load id, the checkpoint's epoch or the compaction's trigger time; 0 if unknown
+ */
+public record OperationId(String app, int appId, long id) {
+    /** Stands for the operation that is the app's latest when it is first queried. */
+    public static OperationId latestOf(String app) {
+        return new OperationId(app, 0, 0);
+    }
+}

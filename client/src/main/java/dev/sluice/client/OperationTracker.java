@@ -1,0 +1,161 @@
+package dev.sluice.client;
+
+import static dev.sluice.client.ClientException.await;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.admin.CreateAppResponse;
+import dev.sluice.wire.admin.QueryBackupStatusRequest;
+import dev.sluice.wire.admin.QueryManualCompactRequest;
+import dev.sluice.wire.admin.QueryManualCompactResponse;
+import dev.sluice.wire.admin.StartBackupAppResponse;
+import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
+import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
+import dev.sluice.wire.bulkload.StartBulkLoadResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Starts long operations and follows each by app id and operation id. The queries of {@link AdminClient} describe the latest operation
+ * of whichever app has the name. A query made here describes the same operation every time, or fails with {@code ERR_OBJECT_NOT_FOUND}
+ * when the cluster no longer has its result. A meta server that reports no ids is queried by name.
+ *
+ * <p>Internal: it is public for the shell only. Calls block, and a returned query belongs to one thread.
+ */
+public final class OperationTracker {
+    private final AsyncAdminClient admin;
+
+    /** The progress of a manual compaction, with the current name of its app. */
+    public record Compaction(String app, int percent) {}
+
+    public OperationTracker(AdminClient admin) {
+        this.admin = admin.async();
+    }
+
+    public OperationId startLoad(LoadSource source) {
+        StartBulkLoadResponse reply = await(admin.sendLoad(source));
+        return new OperationId(source.app(), reply.getAppId(), reply.getLoadId());
+    }
+
+    /** A rollback is followed as a load. */
+    public OperationId startRollback(String app, long generation) {
+        StartBulkLoadResponse reply = await(admin.sendRollback(app, generation));
+        return new OperationId(app, reply.getAppId(), reply.getLoadId());
+    }
+
+    /** A restore is followed as a load. */
+    public OperationId startRestore(String newApp, CheckpointSource source) {
+        CreateAppResponse reply = await(admin.checkpoints().sendRestore(newApp, source));
+        return new OperationId(newApp, reply.getAppid(), reply.getLoadId());
+    }
+
+    public OperationId startCheckpoint(String app, String directory, boolean isFull) {
+        StartBackupAppResponse reply = await(admin.checkpoints().sendStart(app, directory, isFull));
+        return new OperationId(app, reply.getAppId(), reply.getBackupId());
+    }
+
+    public OperationId startCompaction(String app, CompactionOptions options) {
+        StartManualCompactResponse reply = await(admin.sendCompaction(app, options));
+        return new OperationId(app, reply.getAppId(), reply.getTriggerTime());
+    }
+
+    /** A repeatable query for the status of a load. */
+    public Supplier<LoadStatus> followLoad(OperationId load) {
+        Followed followed = new Followed("load", load);
+        return () -> {
+            QueryBulkLoadRequest request = new QueryBulkLoadRequest(load.app());
+            QueryBulkLoadResponse reply =
+                    await(admin.query(followed.appId == 0 ? request : request.setAppId(followed.appId)));
+            if (reply.isSetAppId() && !followed.accept(reply.getAppId(), reply.getLoadId())) {
+                throw followed.unknown(reply.isSetLoadId() ? "a newer load has replaced it" : "it was cleared");
+            }
+            return LoadStatus.of(reply);
+        };
+    }
+
+    /** A repeatable query for the progress of a manual compaction; empty if the app has none. */
+    public Supplier<Optional<Compaction>> followCompaction(OperationId compaction) {
+        Followed followed = new Followed("manual compaction", compaction);
+        return () -> {
+            QueryManualCompactRequest request = new QueryManualCompactRequest(compaction.app());
+            return await(admin.query(followed.appId == 0 ? request : request.setAppId(followed.appId)))
+                    .map(reply -> describe(followed, reply));
+        };
+    }
+
+    private static Compaction describe(Followed followed, QueryManualCompactResponse reply) {
+        if (reply.isSetAppId() && !followed.accept(reply.getAppId(), reply.getTriggerTime())) {
+            throw followed.unknown("a newer manual compaction has replaced it");
+        }
+        return new Compaction(reply.isSetAppName() ? reply.getAppName() : followed.app, reply.getProgress());
+    }
+
+    /** A repeatable query for the status of an app checkpoint; empty if there is none to follow. */
+    public Supplier<Optional<CheckpointStatus>> followCheckpoint(OperationId checkpoint) {
+        Followed followed = new Followed("checkpoint", checkpoint);
+        return () -> {
+            QueryBackupStatusRequest request = followed.appId == 0
+                    ? new QueryBackupStatusRequest().setAppName(checkpoint.app())
+                    : new QueryBackupStatusRequest(followed.appId);
+            Optional<BackupItem> latest = await(admin.checkpoints().query(checkpoint.app(), request));
+            if (latest.isEmpty() && followed.id != 0) {
+                throw followed.unknown(followed.appId == 0 ? "the app was dropped or renamed" : "the app was dropped");
+            }
+            return latest.map(item -> followed.accept(item.getAppId(), item.getBackupId())
+                    ? CheckpointStatus.of(item)
+                    : findInStore(followed, item));
+        };
+    }
+
+    /** A schedule can start the next checkpoint between two queries. The store then shows whether the followed one was completed. */
+    private CheckpointStatus findInStore(Followed followed, BackupItem newer) {
+        StoredCheckpoint stored = await(admin.checkpoints().list(newer.getAppName())).stream()
+                .filter(each -> each.epoch() == followed.id && each.isGood())
+                .findFirst()
+                .orElseThrow(() -> followed.unknown("a newer checkpoint has started, and no intact copy is listed"));
+        return new CheckpointStatus(
+                newer.getAppName(),
+                stored.epoch(),
+                stored.place(),
+                stored.startedAtMs(),
+                newer.getStartTimeMs(),
+                "",
+                stored.rows(),
+                stored.rows(),
+                stored.bytes(),
+                List.of());
+    }
+
+    /** The ids that replies must match. Those that the start did not report are taken from the first reply. */
+    private static final class Followed {
+        private final String kind;
+        private final String app;
+        private int appId;
+        private long id;
+
+        Followed(String kind, OperationId operation) {
+            this.kind = kind;
+            this.app = operation.app();
+            this.appId = operation.appId();
+            this.id = operation.id();
+        }
+
+        /** False if the reply describes another operation. */
+        boolean accept(int repliedAppId, long repliedId) {
+            if (id != 0 && id != repliedId) {
+                return false;
+            }
+            id = repliedId;
+            appId = appId == 0 ? repliedAppId : appId;
+            return true;
+        }
+
+        ClientException unknown(String why) {
+            return new ClientException(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "the result of " + kind + " " + id + " of app '" + app + "' is unknown: " + why);
+        }
+    }
+}
