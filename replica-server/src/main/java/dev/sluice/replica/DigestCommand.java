@@ -7,10 +7,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
 /**

@@ -8,7 +8,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DiskStatus;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.WireGpid;
 import dev.sluice.wire.admin.DiskInfo;

@@ -4,10 +4,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
 /**

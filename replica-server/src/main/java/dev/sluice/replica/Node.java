@@ -2,7 +2,7 @@ package dev.sluice.replica;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.disk.DataDirectories;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.NodeStream;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.EpochOrder;

@@ -11,7 +11,7 @@ import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.DiskStatus;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;

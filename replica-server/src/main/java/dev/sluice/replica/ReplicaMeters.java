@@ -4,14 +4,14 @@ import dev.sluice.common.metrics.Metrics;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.OpenFiles;
-import dev.sluice.replica.driver.Corruptions;
-import dev.sluice.replica.driver.NodeScrubs;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.storage.Corruptions;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.upkeep.NodeScrubs;
 import java.util.Locale;
 import java.util.stream.Stream;
 

@@ -7,7 +7,7 @@ import dev.sluice.common.http.HttpRoutes;
 import dev.sluice.replica.compaction.CompactionView.State;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

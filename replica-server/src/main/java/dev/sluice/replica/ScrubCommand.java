@@ -3,7 +3,7 @@ package dev.sluice.replica;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 import java.util.Locale;
 

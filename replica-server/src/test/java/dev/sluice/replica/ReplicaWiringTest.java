@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.config.Config;
 import dev.sluice.replica.compaction.ManualCompaction;
-import dev.sluice.replica.driver.ReplicaSettings;
 import dev.sluice.replica.replication.Limits;
+import dev.sluice.replica.storage.ReplicaSettings;
 import java.time.ZoneId;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -7,6 +7,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.mutation.Change.Mark;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.Write;
 import java.util.HashMap;
 import java.util.List;

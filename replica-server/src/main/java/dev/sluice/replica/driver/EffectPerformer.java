@@ -4,12 +4,20 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.learn.LearnRequester;
+import dev.sluice.replica.learn.LearnResponder;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.PrepareAnswer;
 import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.Write;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.Flusher;
 import dev.sluice.wire.internal.PrepareReply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +33,8 @@ final class EffectPerformer implements Effect.Handler {
     private final Applier applier;
     private final ClientWrites writes;
     private final Prepares prepares;
-    private final Teacher teacher;
-    private final Pupil pupil;
+    private final LearnResponder learnResponder;
+    private final LearnRequester learnRequester;
     private final Reporter reporter;
     private final RoleHost replica;
     private final Runnable onServing;
@@ -42,8 +50,8 @@ final class EffectPerformer implements Effect.Handler {
             Applier applier,
             ClientWrites writes,
             Prepares prepares,
-            Teacher teacher,
-            Pupil pupil,
+            LearnResponder learnResponder,
+            LearnRequester learnRequester,
             Reporter reporter,
             RoleHost replica,
             Runnable onServing) {
@@ -56,8 +64,8 @@ final class EffectPerformer implements Effect.Handler {
         this.applier = applier;
         this.writes = writes;
         this.prepares = prepares;
-        this.teacher = teacher;
-        this.pupil = pupil;
+        this.learnResponder = learnResponder;
+        this.learnRequester = learnRequester;
         this.reporter = reporter;
         this.replica = replica;
         this.onServing = onServing;
@@ -126,11 +134,11 @@ final class EffectPerformer implements Effect.Handler {
                         effect.to(),
                         InternalRpcs.PREPARE,
                         RequestHeader.toPartition(gpid, timeoutMs, 0),
-                        Messages.request(gpid, effect.prepare()));
+                        GroupMessages.request(gpid, effect.prepare()));
         Replies.hear(answered, loop, (reply, lost) -> {
             if (!replica.isClosed()) {
                 PrepareAnswer answer =
-                        reply == null ? PrepareAnswer.lost(messageId) : Messages.answer(messageId, reply);
+                        reply == null ? PrepareAnswer.lost(messageId) : GroupMessages.answer(messageId, reply);
                 replica.perform(replica.role().onPrepareAnswer(effect.to(), answer, loop.nowMs()));
             }
         });
@@ -138,7 +146,7 @@ final class EffectPerformer implements Effect.Handler {
 
     @Override
     public void readLog(Effect.ReadLog effect) {
-        teacher.readLog(effect);
+        learnResponder.readLog(effect);
     }
 
     @Override
@@ -148,16 +156,16 @@ final class EffectPerformer implements Effect.Handler {
 
     @Override
     public void teach(Effect.Teach effect) {
-        teacher.teach(effect);
+        learnResponder.teach(effect);
     }
 
     @Override
     public void askToLearn(Effect.AskToLearn effect) {
         if (!applier.hasBacklog()) {
-            pupil.ask(effect);
+            learnRequester.ask(effect);
         } else {
             // Only once the last batch is applied: behind a stalled engine, the whole log would pile up on the heap.
-            applier.afterwards(() -> pupil.ask(effect));
+            applier.afterwards(() -> learnRequester.ask(effect));
         }
     }
 

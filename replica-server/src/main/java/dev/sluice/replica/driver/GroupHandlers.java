@@ -8,6 +8,9 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.LearnResponder;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.rpc.Replies;
 import dev.sluice.wire.WireGpid;
 import dev.sluice.wire.internal.LearnEndReply;
 import dev.sluice.wire.internal.LoadPartReply;
@@ -38,7 +41,7 @@ public final class GroupHandlers {
      */
     public static void register(
             RpcHandlers handlers,
-            Replicas replicas,
+            ReplicaLookup replicas,
             CheckpointShelf shelf,
             Function<LoadPartRequest, LoadPartReply> parts,
             Executor reads) {
@@ -46,12 +49,20 @@ public final class GroupHandlers {
                 InternalRpcs.PREPARE,
                 Access.SERVERS,
                 (caller, header, request, responder) -> with(
-                        replicas, request.getGpid(), responder, () -> Messages.prepare(request), Replica::onPrepare));
+                        replicas,
+                        request.getGpid(),
+                        responder,
+                        () -> GroupMessages.prepare(request),
+                        Replica::onPrepare));
         handlers.on(
                 InternalRpcs.LEARN,
                 Access.SERVERS,
                 (caller, header, request, responder) -> with(
-                        replicas, request.getGpid(), responder, () -> Teacher.Request.of(request), Replica::onLearn));
+                        replicas,
+                        request.getGpid(),
+                        responder,
+                        () -> LearnResponder.Request.of(request),
+                        Replica::onLearn));
         handlers.on(
                 InternalRpcs.GROUP_LOAD,
                 Access.SERVERS,
@@ -95,7 +106,7 @@ public final class GroupHandlers {
     }
 
     private static <M, R> void with(
-            Replicas replicas, WireGpid gpid, Responder<R> responder, Supplier<M> reading, Hearer<M, R> hearer) {
+            ReplicaLookup replicas, WireGpid gpid, Responder<R> responder, Supplier<M> reading, Hearer<M, R> hearer) {
         Replica replica = replicas.find(Wire.gpid(gpid));
         if (replica == null) {
             responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND);

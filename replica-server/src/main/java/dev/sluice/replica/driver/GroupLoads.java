@@ -6,6 +6,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.LoadProgressReply;

@@ -3,7 +3,9 @@ package dev.sluice.replica.driver;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.mutation.Change.EpochMark;
 import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.wire.internal.EpochOrder;
 import java.util.Set;
 import java.util.function.LongConsumer;
@@ -51,7 +53,7 @@ public final class PartitionEpochs {
     }
 
     /** What the leader says of the app's epochs; it says it again until the wanted one has ended. */
-    void onOrder(EpochOrder order) {
+    public void onOrder(EpochOrder order) {
         slot.epochs().onTold(order.getCommitted(), order.isSetKept() ? order.getKept() : Set.of());
         if (replica.isClosed() || !isPrimary() || slot.isVacant()) {
             return;

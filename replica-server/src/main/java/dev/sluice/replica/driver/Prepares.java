@@ -6,6 +6,10 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.PrepareAnswer;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.wire.internal.PrepareReply;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,16 +18,16 @@ import java.util.Map;
 final class Prepares {
     private final EventLoop loop;
     private final Applier applier;
-    private final Troubles troubles;
+    private final ReplicaHealth health;
     private final long incarnation;
     private final RoleHost replica;
     private final Map<Long, Responder<PrepareReply>> unanswered = new HashMap<>();
     private long lastToken;
 
-    Prepares(EventLoop loop, Applier applier, Troubles troubles, long incarnation, RoleHost replica) {
+    Prepares(EventLoop loop, Applier applier, ReplicaHealth health, long incarnation, RoleHost replica) {
         this.loop = loop;
         this.applier = applier;
-        this.troubles = troubles;
+        this.health = health;
         this.incarnation = incarnation;
         this.replica = replica;
     }
@@ -57,12 +61,12 @@ final class Prepares {
         if (responder == null) {
             return;
         }
-        if (troubles.diskFails()) {
+        if (health.diskFails()) {
             // As if it did not answer: the others go on without it. One that is only full would hold writes up for
             // ever.
             responder.fail(ErrorCode.ERR_DISK_INSUFFICIENT);
         } else {
-            responder.reply(Messages.reply(effect.answer(), troubles.isNearlyFull(), incarnation));
+            responder.reply(GroupMessages.reply(effect.answer(), health.isNearlyFull(), incarnation));
         }
     }
 

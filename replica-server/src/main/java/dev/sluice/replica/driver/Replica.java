@@ -12,6 +12,10 @@ import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.disk.WriteRoom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.learn.CheckpointInstaller;
+import dev.sluice.replica.learn.LearnRequester;
+import dev.sluice.replica.learn.LearnResponder;
+import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -20,7 +24,19 @@ import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.EngineRecovery;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.EngineSwap;
+import dev.sluice.replica.storage.Flusher;
+import dev.sluice.replica.storage.OpenedReplica;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.storage.ReplicaRecord;
 import dev.sluice.replica.traffic.RequestCounts;
+import dev.sluice.replica.upkeep.NodeScrubs;
+import dev.sluice.replica.upkeep.Upkeep;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.PrepareReply;
@@ -57,14 +73,14 @@ public final class Replica implements Applier.Listener {
     private final EngineSlot slot;
     private final ReplicaRecord record;
     private final Applier applier;
-    private final Troubles troubles;
+    private final ReplicaHealth health;
     private final Flusher flusher;
     private final EngineSwap swap;
-    private final EngineCare engineCare;
+    private final EngineRecovery engineRecovery;
     private final LoadHooks hooks;
     private final ClientWrites writes;
-    private final Teacher teacher;
-    private final Pupil pupil;
+    private final LearnResponder learnResponder;
+    private final LearnRequester learnRequester;
     private final Upkeep upkeep;
     private final Prepares prepares;
     private final Reporter reporter;
@@ -81,7 +97,7 @@ public final class Replica implements Applier.Listener {
      *
      * @param onEpoch hears of each epoch that every member has ended, from a primary
      */
-    Replica(
+    public Replica(
             ReplicaServices services,
             EventLoop loop,
             ReplicaDirectory directory,
@@ -110,15 +126,15 @@ public final class Replica implements Applier.Listener {
                 this::onViewChanged,
                 this::onMember);
         WriteRoom room = services.disks().room(directory.path());
-        this.troubles = new Troubles(services, gpid, loop, directory.path(), log, room, keeper);
+        this.health = new ReplicaHealth(services, gpid, loop, directory.path(), log, room, keeper);
         this.applier = new Applier(loop, maintenance, opened.engine(), this);
         this.hooks = services.loads().attach(new ReplicaLoadHost(this, services, directory.load()));
         this.groupLoads = new GroupLoads(keeper, hooks);
         this.writes = new ClientWrites(loop, keeper);
         this.epochs = new PartitionEpochs(slot, history, writes, keeper, onEpoch);
-        this.teacher = new Teacher(
-                services, gpid, loop, log, history, lineage, slot, directory.shelf(), troubles::engineDamage, keeper);
-        this.prepares = new Prepares(loop, applier, troubles, services.incarnation(), keeper);
+        this.learnResponder = new LearnResponder(
+                services, gpid, loop, log, history, lineage, slot, directory.shelf(), health::engineDamage, keeper);
+        this.prepares = new Prepares(loop, applier, health, services.incarnation(), keeper);
         this.flusher = new Flusher(
                 services.settings(),
                 maintenance,
@@ -128,10 +144,10 @@ public final class Replica implements Applier.Listener {
                 log,
                 this::onDurable,
                 this::onFlushBroken,
-                teacher::neededFrom);
+                learnResponder::neededFrom);
         flusher.onReplayed(opened.replayedBytes());
         this.swap = new EngineSwap(services, gpid, loop, directory, slot, keeper);
-        this.engineCare = new EngineCare(
+        this.engineRecovery = new EngineRecovery(
                 services, gpid, loop, directory, slot, log, applier, flusher, swap, keeper, this::onReadable);
         this.upkeep = new Upkeep(
                 services,
@@ -143,17 +159,18 @@ public final class Replica implements Applier.Listener {
                 log,
                 applier,
                 history,
-                troubles,
-                hooks,
+                health,
+                hooks::rollsBack,
                 this::reportChanged);
-        Installer installer = new Installer(loop, directory, log, applier, flusher, swap, keeper, this::onInstalled);
-        this.pupil = new Pupil(
+        CheckpointInstaller installer =
+                new CheckpointInstaller(loop, directory, log, applier, flusher, swap, keeper, this::onInstalled);
+        this.learnRequester = new LearnRequester(
                 services,
                 gpid,
                 loop,
                 directory.fetching(),
                 keeper,
-                this::view,
+                () -> view().role(),
                 this::applicableLoadId,
                 installer,
                 lineage,
@@ -169,8 +186,8 @@ public final class Replica implements Applier.Listener {
                 applier,
                 writes,
                 prepares,
-                teacher,
-                pupil,
+                learnResponder,
+                learnRequester,
                 reporter,
                 keeper,
                 keeper::serve);
@@ -245,7 +262,7 @@ public final class Replica implements Applier.Listener {
         return keeper.isClosed();
     }
 
-    LoadHooks hooks() {
+    public LoadHooks hooks() {
         return hooks;
     }
 
@@ -264,19 +281,19 @@ public final class Replica implements Applier.Listener {
 
     /** The newest directive that it took; any thread. */
     @Nullable
-    PartitionDirective told() {
+    public PartitionDirective told() {
         return told;
     }
 
     /** True if its engine is found to be damaged; any thread. */
-    boolean isDamaged() {
-        return !troubles.engineDamage().isEmpty();
+    public boolean isDamaged() {
+        return !health.engineDamage().isEmpty();
     }
 
     /** True if it is out because its node failed, not its data, and nobody else has that; any thread. */
-    boolean waitsForItsNode() {
+    public boolean waitsForItsNode() {
         ReplicaView now = keeper.view();
-        return troubles.isOutForItsNode()
+        return health.isOutForItsNode()
                 && now.role() == RoleName.ERROR
                 && services.self().equals(now.primary())
                 && now.configuration().secondaries().isEmpty();
@@ -298,15 +315,15 @@ public final class Replica implements Applier.Listener {
 
     /** Whether the node can take a client's write now. */
     private ErrorCode refusal() {
-        if (troubles.isNearlyFull()) {
+        if (health.isNearlyFull()) {
             return ErrorCode.ERR_DISK_INSUFFICIENT;
         }
         // Clients try again after this one, as for too many writes at once.
         return applier.isBehind() ? ErrorCode.ERR_CAPACITY_EXCEEDED : ErrorCode.ERR_OK;
     }
 
-    void onDirective(PartitionDirective directive) {
-        if (!keeper.onDirective(Messages.configuration(directive), directive.getApp())) {
+    public void onDirective(PartitionDirective directive) {
+        if (!keeper.onDirective(GroupMessages.configuration(directive), directive.getApp())) {
             return;
         }
         told = directive;
@@ -328,7 +345,7 @@ public final class Replica implements Applier.Listener {
     }
 
     /** The leader's listing does not name this replica. */
-    void onNotNamed() {
+    public void onNotNamed() {
         keeper.onNotNamed();
     }
 
@@ -336,8 +353,8 @@ public final class Replica implements Applier.Listener {
         prepares.onPrepare(prepare, responder);
     }
 
-    void onLearn(Teacher.Request request, Responder<LearnReply> responder) {
-        teacher.onAsked(request, responder);
+    void onLearn(LearnResponder.Request request, Responder<LearnReply> responder) {
+        learnResponder.onAsked(request, responder);
     }
 
     /**
@@ -359,7 +376,7 @@ public final class Replica implements Applier.Listener {
     }
 
     /** True if it is a learner whose history contradicts its primary's; any thread. */
-    boolean hasDiverged() {
+    public boolean hasDiverged() {
         return diverged && view().role() == RoleName.LEARNER;
     }
 
@@ -373,7 +390,7 @@ public final class Replica implements Applier.Listener {
 
     /** Takes it out for a failure of its node: what it has of the data is right. */
     void failByNode(String message) {
-        troubles.failByNode(message);
+        health.failByNode(message);
     }
 
     /** Any thread may read rows, or none for now. */
@@ -389,7 +406,7 @@ public final class Replica implements Applier.Listener {
 
     /** Any thread. */
     private void onDamageRead(Engine engine, EngineException damage) {
-        loop.execute(() -> troubles.onDamage(slot, engine, damage));
+        loop.execute(() -> health.onDamage(slot, engine, damage));
     }
 
     private void onFlushBroken(EngineException broken) {
@@ -402,14 +419,14 @@ public final class Replica implements Applier.Listener {
 
     @Override
     public void onDiskFailed(EngineException failure) {
-        if (engineCare.onFailed()) {
-            troubles.onDiskFailed(String.valueOf(failure.getMessage()));
+        if (engineRecovery.onFailed()) {
+            health.onDiskFailed(String.valueOf(failure.getMessage()));
         }
     }
 
     @Override
     public boolean isDiskFull(RuntimeException failure) {
-        return troubles.isDiskFull(failure);
+        return health.isDiskFull(failure);
     }
 
     void reportChanged() {
@@ -417,7 +434,7 @@ public final class Replica implements Applier.Listener {
     }
 
     /** What it says of itself to the meta leader; on the loop. */
-    Reporter reporter() {
+    public Reporter reporter() {
         return reporter;
     }
 
@@ -444,7 +461,7 @@ public final class Replica implements Applier.Listener {
     }
 
     /** Closes; the flush has been done if it could be. On the loop; log and engine are closed behind. */
-    void close() {
+    public void close() {
         if (keeper.isClosed()) {
             return;
         }
@@ -454,13 +471,13 @@ public final class Replica implements Applier.Listener {
         slot.epochs().clear();
         applier.stop();
         writes.close();
-        teacher.close();
+        learnResponder.close();
         prepares.refuse();
         record.saveHint(slot, history);
     }
 
     /** After {@link #close}: flushes and gives everything back, on the maintenance pool. */
-    CompletableFuture<Void> release(boolean flush) {
+    public CompletableFuture<Void> release(boolean flush) {
         return CompletableFuture.allOf(flusher.stop(), swap.ended(), record.written())
                 .thenRunAsync(() -> giveBack(flush), maintenance);
     }
@@ -488,14 +505,14 @@ public final class Replica implements Applier.Listener {
     private void onTick() {
         keeper.onTick();
         applier.goOn();
-        engineCare.onTick();
+        engineRecovery.onTick();
         record.onTick(loop.nowMs(), slot, history);
-        if (!slot.isVacant() && !applier.isPublishing() && !engineCare.isFailing()) {
+        if (!slot.isVacant() && !applier.isPublishing() && !engineRecovery.isFailing()) {
             flusher.onTick(slot.engine());
         }
         upkeep.onTick(keeper.role().name(), keeper.app());
         slot.epochs().onTick();
-        troubles.onTick();
+        health.onTick();
         requests.onTick(loop.nowMs());
     }
 
@@ -509,16 +526,16 @@ public final class Replica implements Applier.Listener {
 
     private void onMember() {
         diverged = false;
-        pupil.onMember();
+        learnRequester.onMember();
         if (keeper.role().name() == RoleName.SECONDARY && !isDamaged()) {
             services.corruptions().onIntact(gpid);
         }
     }
 
     private void onInstalled(Engine installed) {
-        troubles.onInstalled();
+        health.onInstalled();
         lineage.onInstalled();
-        engineCare.onFlushed();
+        engineRecovery.onFlushed();
         prepares.refuse();
         record.forgetHint();
         flusher.onInstalled(installed.durableDecree());
@@ -572,7 +589,7 @@ public final class Replica implements Applier.Listener {
 
     private void onDurable(long durable) {
         if (!keeper.isClosed()) {
-            engineCare.onFlushed();
+            engineRecovery.onFlushed();
             hooks.onDurable(durable);
         }
     }

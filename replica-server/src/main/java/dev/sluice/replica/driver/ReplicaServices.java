@@ -11,8 +11,13 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.learn.CheckpointFetch;
 import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.upkeep.NodeScrubs;
+import dev.sluice.replica.upkeep.UpkeepServices;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -52,14 +57,15 @@ public record ReplicaServices(
         CheckpointFetch fetch,
         LoadHooksFactory loads,
         Consumer<Gpid> endReaders,
-        ReplicaSettings settings) {
+        ReplicaSettings settings)
+        implements LearnServices, UpkeepServices {
     /** A batch of a scan takes up to 5 s, and no read takes longer. */
     private static final long READERS_MS_MAX = 30_000;
 
     private static final long READERS_LOOK_MS = 100;
 
-    /** Runs what waits for the disk where the path lies. */
-    Executor maintenance(Path path) {
+    @Override
+    public Executor maintenance(Path path) {
         return maintenance.apply(path);
     }
 
@@ -67,7 +73,8 @@ public record ReplicaServices(
      * Ends the readers of a closed engine until nobody uses it: before that its background work goes on in its files, and no
      * other can be opened in its place. False if it is still used after 30 s. Blocks.
      */
-    boolean awaitUnused(Gpid gpid, Engine closed) throws InterruptedException {
+    @Override
+    public boolean awaitUnused(Gpid gpid, Engine closed) throws InterruptedException {
         for (long waitedMs = 0; waitedMs < READERS_MS_MAX; waitedMs += READERS_LOOK_MS) {
             // Again each time: a scan that was in the middle of a batch has been put back since.
             endReaders.accept(gpid);

@@ -4,10 +4,15 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.ReplicaRecord;
+import dev.sluice.replica.upkeep.Upkeep;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.util.function.Consumer;
@@ -15,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a replica says of itself to the meta leader. Belongs to its loop. */
-final class Reporter {
+public final class Reporter {
     private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
 
     private final Gpid gpid;
@@ -68,7 +73,7 @@ final class Reporter {
     }
 
     /** How it stands. */
-    ReplicaReport report() {
+    public ReplicaReport report() {
         Status status = replica.role().status();
         ReplicaReport report = Reports.of(status)
                 .setGpid(Wire.gpid(gpid))
@@ -98,14 +103,14 @@ final class Reporter {
     }
 
     /** The newest that it has heard of, also in an earlier run. */
-    Ballot ballot() {
+    public Ballot ballot() {
         Ballot heard = replica.role().configuration().ballot();
         Ballot noted = record.identity().ballot();
         return heard.isOlderThan(noted) ? noted : heard;
     }
 
     /** What its node says of it when it registers. */
-    ReplicaOnDisk onDisk() {
+    public ReplicaOnDisk onDisk() {
         return new ReplicaOnDisk(
                         Wire.gpid(gpid),
                         ballot().number(),

@@ -11,7 +11,7 @@ import dev.sluice.wire.internal.ReplicaRole;
 import java.util.List;
 
 /** What replicas report to the leader. */
-final class Reports {
+public final class Reports {
     private Reports() {}
 
     /** The part that the role knows. */
@@ -43,7 +43,7 @@ final class Reports {
     }
 
     /** Of a replica that cannot be opened or made. */
-    static ReplicaReport damaged(Gpid gpid, long ballot, String message) {
+    public static ReplicaReport damaged(Gpid gpid, long ballot, String message) {
         return new ReplicaReport()
                 .setGpid(Wire.gpid(gpid))
                 .setBallot(ballot)

@@ -6,6 +6,7 @@ import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Step;
 import dev.sluice.wire.internal.AppDescription;

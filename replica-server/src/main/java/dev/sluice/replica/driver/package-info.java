@@ -1,8 +1,10 @@
 /**
- * Drives the replicas of a node: performs the effects of {@link dev.sluice.replica.replication}, owns log, engine and
- * directory of each replica, and lets loads hook in.
+ * Runs one open replica: performs the effects of {@link dev.sluice.replica.replication}, connects storage, learning and upkeep,
+ * reports to the meta leader, and lets loads hook in.
  *
- * <p>The state of a replica belongs to one event loop. What waits for a disk runs on a pool and comes back as an event.
+ * <p>The state of a replica belongs to one event loop. Disk I/O runs on a pool and comes back as an event.
+ *
+ * <p>Read {@link dev.sluice.replica.driver.Replica} first.
  */
 @NullMarked
 package dev.sluice.replica.driver;

@@ -5,7 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.metrics.LatencyMeter;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.Clock;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.Lease;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;

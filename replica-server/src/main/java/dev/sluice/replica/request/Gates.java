@@ -5,7 +5,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.Replicas;
+import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A replica that has no load. */
-class NoLoads implements LoadHooks {
+public class NoLoads implements LoadHooks {
     @Override
     public boolean isStaged(Publish publish) {
         return false;

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 
 /** Nobody is reached. */
-final class NoNetwork implements RpcClient {
+public final class NoNetwork implements RpcClient {
     @Override
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(
             HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request) {

@@ -7,6 +7,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.file.testing.DiskFaults;
 import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.testing.VirtualTime;
@@ -22,14 +23,21 @@ import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.learn.CheckpointFetch;
 import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.Throttle;
+import dev.sluice.replica.lifecycle.Replicas;
+import dev.sluice.replica.lifecycle.ReplicasTest;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.replication.Prepare;
+import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.PartitionDirective;
+import dev.sluice.wire.internal.PrepareReply;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -46,43 +54,43 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The replicas of one node in virtual time, on disks of the test's making, without a network. */
-final class OneNode implements Replicas.Listener {
+public final class OneNode implements Replicas.Listener {
     @Override
     public void onEpoch(Gpid gpid, long epoch) {}
 
-    static final HostPort SELF = new HostPort("127.0.0.1", 34801);
-    static final HostPort OTHER = new HostPort("127.0.0.1", 34802);
-    static final DataDirectory DISK1 = new DataDirectory("one", Path.of("/disk1"));
-    static final DataDirectory DISK2 = new DataDirectory("two", Path.of("/disk2"));
-    static final long GIVEN_UP_MS = 60_000;
-    static final long DAMAGED_MS = 600_000;
-    static final long SCRUB_MS = 3_600_000;
+    public static final HostPort SELF = new HostPort("127.0.0.1", 34801);
+    public static final HostPort OTHER = new HostPort("127.0.0.1", 34802);
+    public static final DataDirectory DISK1 = new DataDirectory("one", Path.of("/disk1"));
+    public static final DataDirectory DISK2 = new DataDirectory("two", Path.of("/disk2"));
+    public static final long GIVEN_UP_MS = 60_000;
+    public static final long DAMAGED_MS = 600_000;
+    public static final long SCRUB_MS = 3_600_000;
 
-    final VirtualTime time = new VirtualTime();
-    final CrashableFileSystem files = new CrashableFileSystem();
+    public final VirtualTime time = new VirtualTime();
+    public final CrashableFileSystem files = new CrashableFileSystem();
     final AgreedClock agreedClock = new AgreedClock(time);
     /** How far the meta leader's wall clock is ahead of this node's. */
     long leaderAheadMs;
 
-    final DiskFaults faults = new DiskFaults();
-    final Map<Gpid, ReplicaReport> reports = new TreeMap<>();
-    final List<Gpid> removed = new ArrayList<>();
+    public final DiskFaults faults = new DiskFaults();
+    public final Map<Gpid, ReplicaReport> reports = new TreeMap<>();
+    public final List<Gpid> removed = new ArrayList<>();
     /** What reads of rows run into; null: nothing. */
-    EngineException.@Nullable Kind readsFind;
+    public EngineException.@Nullable Kind readsFind;
 
     /** What compactions run into; null: nothing. */
-    EngineException.@Nullable Kind compactionsFail;
+    public EngineException.@Nullable Kind compactionsFail;
 
     /** What engines report as wasted, until they are compacted; null: nothing. */
     @Nullable
-    String waste;
+    public String waste;
 
     /** An engine that is written to meanwhile takes no more writes until it is opened again. */
-    boolean enginesBreak;
+    public boolean enginesBreak;
 
     /** The engine below that path would have to wait with writes. */
     @Nullable
-    Path busy;
+    public Path busy;
 
     /** Runs when a member hears of a load. */
     Runnable onGroupLoad = () -> {};
@@ -91,23 +99,23 @@ final class OneNode implements Replicas.Listener {
     Runnable onRead = () -> {};
 
     /** Runs when whoever reads a replica's rows for long is to end. */
-    Runnable onEndReaders = () -> {};
+    public Runnable onEndReaders = () -> {};
 
     /** Runs what waits for a disk. */
-    Executor maintenance = time::execute;
+    public Executor maintenance = time::execute;
 
     /** How long the transfer throttle makes scrubs wait; 0 lets them pass. */
-    long throttleWaitMs;
+    public long throttleWaitMs;
     /** Of every app. */
-    Map<String, String> envs = Map.of("env", "value");
+    public Map<String, String> envs = Map.of("env", "value");
 
-    CompactionTurns compactions = new CompactionTurns(time::execute, 1);
-    ReplicaSettings settings = ReplicaSettings.DEFAULT;
-    RpcClient network = new NoNetwork();
-    Replicas replicas;
-    DataDirectories disks;
+    public CompactionTurns compactions = new CompactionTurns(time::execute, 1);
+    public ReplicaSettings settings = ReplicaSettings.DEFAULT;
+    public RpcClient network = new NoNetwork();
+    public Replicas replicas;
+    public DataDirectories disks;
 
-    OneNode(DataDirectory... directories) throws IOException {
+    public OneNode(DataDirectory... directories) throws IOException {
         files.setFault(faults);
         for (DataDirectory each : directories) {
             files.setCapacityBytes(each.path(), 10_000_000);
@@ -125,13 +133,13 @@ final class OneNode implements Replicas.Listener {
     }
 
     /** Steps this node's wall clock, but not the leader's. */
-    void stepOwnClock(long byMs) {
+    public void stepOwnClock(long byMs) {
         time.stepWallClock(byMs);
         leaderAheadMs -= byMs;
     }
 
     /** Begins anew, as after a crash of the process or of the machine. */
-    void restart(boolean powerIsLost, boolean mayLackReplicas, DataDirectory... directories) throws IOException {
+    public void restart(boolean powerIsLost, boolean mayLackReplicas, DataDirectory... directories) throws IOException {
         if (powerIsLost) {
             files.crash();
         } else {
@@ -187,7 +195,8 @@ final class OneNode implements Replicas.Listener {
         return made;
     }
 
-    void tell(Gpid gpid, long ballot, @Nullable HostPort primary, List<HostPort> secondaries, HostPort... learners) {
+    public void tell(
+            Gpid gpid, long ballot, @Nullable HostPort primary, List<HostPort> secondaries, HostPort... learners) {
         PartitionDirective directive = new PartitionDirective()
                 .setGpid(Wire.gpid(gpid))
                 .setBallot(ballot)
@@ -202,7 +211,7 @@ final class OneNode implements Replicas.Listener {
         time.advance(500);
     }
 
-    void giveUp(Gpid gpid, long ballot) {
+    public void giveUp(Gpid gpid, long ballot) {
         replicas.onDirective(new PartitionDirective()
                 .setGpid(Wire.gpid(gpid))
                 .setBallot(ballot)
@@ -213,12 +222,12 @@ final class OneNode implements Replicas.Listener {
         time.advance(500);
     }
 
-    Replica replica(Gpid gpid) {
+    public Replica replica(Gpid gpid) {
         return Objects.requireNonNull(replicas.find(gpid), "a replica of " + gpid);
     }
 
     /** Error of a write. */
-    ErrorCode put(Gpid gpid, byte[] key, byte[] value) {
+    public ErrorCode put(Gpid gpid, byte[] key, byte[] value) {
         ErrorCode[] answer = {ErrorCode.ERR_TIMEOUT};
         replica(gpid).write(List.of(new RowChange(key, value)), (decree, error) -> answer[0] = error);
         time.advance(200);
@@ -226,7 +235,7 @@ final class OneNode implements Replicas.Listener {
     }
 
     /** As an operation that looks at rows first. */
-    ErrorCode putAtomically(Gpid gpid, byte[] key, byte[] value) {
+    public ErrorCode putAtomically(Gpid gpid, byte[] key, byte[] value) {
         AtomicWrite operation = new AtomicWrite() {
             @Override
             public long bytes() {
@@ -245,13 +254,13 @@ final class OneNode implements Replicas.Listener {
     }
 
     /** What a server does every so often. */
-    void keepHouse() {
+    public void keepHouse() {
         disks.usable().forEach(disks::check);
         replicas.mend();
         time.advance(500);
     }
 
-    ReplicaReport report(Gpid gpid) {
+    public ReplicaReport report(Gpid gpid) {
         return Objects.requireNonNull(reports.get(gpid), "a report of " + gpid);
     }
 
@@ -319,5 +328,17 @@ final class OneNode implements Replicas.Listener {
         public void close() {
             engines.close();
         }
+    }
+
+    public boolean keepsGeneration(Gpid gpid, long id) {
+        return replica(gpid).keepsGeneration(id);
+    }
+
+    public void failByNode(Gpid gpid, String message) {
+        replica(gpid).failByNode(message);
+    }
+
+    public void prepare(Gpid gpid, Prepare prepare, Responder<PrepareReply> responder) {
+        replica(gpid).onPrepare(prepare, responder);
     }
 }

@@ -1,0 +1,85 @@
+package dev.sluice.replica.learn;
+
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.replication.LearnAnswer;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.EngineSwap;
+import dev.sluice.replica.storage.Flusher;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import java.util.function.Consumer;
+
+/** Puts a fetched checkpoint in the place of a replica's engine, and begins the log anew behind it. */
+public final class CheckpointInstaller {
+    private static final long RETRY_MS = 100;
+
+    private final EventLoop loop;
+    private final ReplicaDirectory directory;
+    private final MutationLog log;
+    private final Applier applier;
+    private final Flusher flusher;
+    private final EngineSwap swap;
+    private final RoleHost replica;
+    private final Consumer<Engine> onInstalled;
+    private boolean underWay;
+
+    /** @param onInstalled hears of the new engine before the role does */
+    public CheckpointInstaller(
+            EventLoop loop,
+            ReplicaDirectory directory,
+            MutationLog log,
+            Applier applier,
+            Flusher flusher,
+            EngineSwap swap,
+            RoleHost replica,
+            Consumer<Engine> onInstalled) {
+        this.loop = loop;
+        this.directory = directory;
+        this.log = log;
+        this.applier = applier;
+        this.flusher = flusher;
+        this.swap = swap;
+        this.replica = replica;
+        this.onInstalled = onInstalled;
+    }
+
+    /** Installs what was fetched, if that lesson is still wanted. */
+    void install(long learnId) {
+        if (replica.isClosed() || underWay || !replica.role().awaitsLesson(learnId)) {
+            return;
+        }
+        if (applier.isPublishing() || flusher.isBusy() || swap.isUnderWay()) {
+            loop.schedule(RETRY_MS, () -> install(learnId));
+            return;
+        }
+        applier.stop();
+        underWay = true;
+        swap.begin(
+                () -> {
+                    directory.announceEngine();
+                    directory.replaceEngine();
+                },
+                Engine::appliedDecree,
+                (opened, decree) -> installed(learnId, opened, decree),
+                why -> {
+                    underWay = false;
+                    replica.fail("the checkpoint cannot be installed: " + why);
+                });
+    }
+
+    private void installed(long learnId, Engine opened, long decree) {
+        underWay = false;
+        applier.restartWith(opened);
+        try {
+            log.restartAfter(decree);
+        } catch (LogException e) {
+            replica.fail("the log cannot begin anew: " + e.getMessage());
+            return;
+        }
+        onInstalled.accept(opened);
+        replica.perform(replica.role().onLearned(learnId, new LearnAnswer.Installed(decree), loop.nowMs()));
+    }
+}

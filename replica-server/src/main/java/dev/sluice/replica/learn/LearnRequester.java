@@ -1,0 +1,175 @@
+package dev.sluice.replica.learn;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.rpc.InternalRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.LearnAnswer;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.rpc.Replies;
+import dev.sluice.wire.internal.LearnReply;
+import dev.sluice.wire.internal.LearnRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the primary for a learner, takes what it answers, and fetches the checkpoint if that is the lesson. What was fetched is
+ * kept, also over a restart, until it is installed or the replica is a member.
+ */
+public final class LearnRequester {
+    private static final Logger LOG = LoggerFactory.getLogger(LearnRequester.class);
+
+    private final LearnServices services;
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final Path fetching;
+    private final RoleHost replica;
+    private final Supplier<RoleName> visibleRole;
+    private final LongSupplier stagedLoadId;
+    private final CheckpointInstaller installer;
+    private final Lineage lineage;
+    private final Consumer<String> onDiverged;
+    private volatile long newestLearnId;
+
+    /**
+     * @param fetching where a checkpoint goes until it is complete
+     * @param visibleRole the role of the replica, for threads other than its loop
+     */
+    public LearnRequester(
+            LearnServices services,
+            Gpid gpid,
+            EventLoop loop,
+            Path fetching,
+            RoleHost replica,
+            Supplier<RoleName> visibleRole,
+            LongSupplier stagedLoadId,
+            CheckpointInstaller installer,
+            Lineage lineage,
+            Consumer<String> onDiverged) {
+        this.services = services;
+        this.gpid = gpid;
+        this.loop = loop;
+        this.fetching = fetching;
+        this.replica = replica;
+        this.visibleRole = visibleRole;
+        this.stagedLoadId = stagedLoadId;
+        this.installer = installer;
+        this.lineage = lineage;
+        this.onDiverged = onDiverged;
+    }
+
+    public void ask(Effect.AskToLearn effect) {
+        newestLearnId = effect.ask().learnId();
+        String refusal = services.disks().refusal(fetching);
+        if (refusal != null) {
+            // Not even asked: the primary would make a checkpoint for nothing.
+            loop.execute(() -> learned(effect.ask().learnId(), new LearnAnswer.Failed("learns nothing: " + refusal)));
+            return;
+        }
+        LearnRequest request = GroupMessages.request(gpid, effect.ask(), stagedLoadId.getAsLong());
+        describeHistory(request);
+        CompletableFuture<LearnReply> answered = services.rpc()
+                .call(
+                        effect.primary(),
+                        InternalRpcs.LEARN,
+                        RequestHeader.toPartition(gpid, LearnReplies.ASK_TIMEOUT_MS, 0),
+                        request);
+        Replies.hear(answered, loop, (reply, lost) -> take(effect, reply, lost));
+    }
+
+    /** Lets the primary compare histories. Rows whose history is not known are replaced by a checkpoint. */
+    private void describeHistory(LearnRequest request) {
+        try {
+            request.setLastCommittedBallot(lineage.ballotAt(request.getLastCommittedDecree()));
+            request.setNeedsCheckpoint(request.isNeedsCheckpoint() || lineage.isBroken());
+        } catch (LogException e) {
+            LOG.warn("{}: cannot read the log, and asks for a checkpoint", gpid, e);
+            request.setNeedsCheckpoint(true);
+        }
+    }
+
+    private void take(Effect.AskToLearn effect, @Nullable LearnReply reply, @Nullable Throwable lost) {
+        long learnId = effect.ask().learnId();
+        if (isOver(learnId)) {
+            return;
+        }
+        if (reply != null && reply.isDiverged()) {
+            onDiverged.accept("its history differs from that of primary " + effect.primary() + ": " + reply.getHint());
+            return;
+        }
+        if (reply == null || !Wire.error(reply.getErr()).isOk()) {
+            String why = reply == null ? String.valueOf(lost) : Wire.error(reply.getErr()) + ": " + reply.getHint();
+            learned(learnId, new LearnAnswer.Failed(effect.primary() + " does not teach: " + why));
+            return;
+        }
+        LearnAnswer.Log taught = LearnReplies.logOf(reply);
+        if (taught != null) {
+            LOG.info(
+                    "{}: learns {} mutations behind {} from the log of {}",
+                    gpid,
+                    taught.mutations().size(),
+                    effect.ask().lastCommitted(),
+                    effect.primary());
+            learned(learnId, taught);
+            return;
+        }
+        LOG.info("{}: learns from checkpoint {} of {}", gpid, reply.getCheckpointId(), effect.primary());
+        var unused = services.fetch()
+                .fetch(
+                        effect.primary(),
+                        gpid,
+                        reply.getCheckpointId(),
+                        reply.getFiles(),
+                        fetching,
+                        () -> isOver(learnId) || visibleRole.get() != RoleName.LEARNER)
+                .whenComplete((fetched, failure) -> loop.execute(() -> fetched(learnId, fetched, failure)));
+    }
+
+    /** Nobody waits for that lesson any more, and the next one is fetched into the same directory; any thread. */
+    private boolean isOver(long learnId) {
+        return replica.isClosed() || learnId != newestLearnId;
+    }
+
+    private void fetched(long learnId, CheckpointFetch.@Nullable Fetched fetched, @Nullable Throwable failure) {
+        if (fetched == null) {
+            Throwable why =
+                    failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+            learned(learnId, new LearnAnswer.Failed("checkpoint: " + (why == null ? "?" : why.getMessage())));
+            return;
+        }
+        LOG.info("{}: fetched {} bytes, {} were there", gpid, fetched.bytes(), fetched.bytesKept());
+        installer.install(learnId);
+    }
+
+    /** A member needs nothing of what it fetched as a learner. */
+    public void onMember() {
+        services.maintenance(fetching).execute(() -> {
+            try {
+                if (services.files().exists(fetching)) {
+                    services.files().deleteTree(fetching);
+                }
+            } catch (IOException e) {
+                LOG.warn("{}: {} cannot be deleted; it is tried again at the next change of role", gpid, fetching, e);
+            }
+        });
+    }
+
+    private void learned(long learnId, LearnAnswer answer) {
+        if (!replica.isClosed()) {
+            replica.perform(replica.role().onLearned(learnId, answer, loop.nowMs()));
+        }
+    }
+}

@@ -1,0 +1,258 @@
+package dev.sluice.replica.learn;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Responder;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.mutation.Mutation;
+import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.LearnAsk;
+import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.wire.internal.LearnReply;
+import dev.sluice.wire.internal.LearnRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives learners what a primary's role says that they need: the log's tail, or a checkpoint. */
+public final class LearnResponder {
+    private static final Logger LOG = LoggerFactory.getLogger(LearnResponder.class);
+    private static final int LEARN_BYTES_MAX = 4 << 20;
+    /** One that has not asked for so long does not go on. */
+    private static final long READING_MS_MAX = 60_000;
+
+    private final LearnServices services;
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final MutationLog log;
+    private final History history;
+    private final Lineage lineage;
+    private final EngineSlot slot;
+    private final Path shelf;
+    private final Supplier<String> engineDamage;
+    private final RoleHost replica;
+    private final Map<Long, Responder<LearnReply>> unanswered = new HashMap<>();
+
+    /** Where each learner stands that is taught from the log, and when it asked. */
+    private final Map<HostPort, Reading> readings = new HashMap<>();
+
+    private long lastToken;
+
+    /**
+     * A learner's request.
+     *
+     * @param lastCommittedBallot of the learner's last committed mutation; empty from releases that do not send it
+     */
+    public record Request(LearnAsk ask, OptionalLong lastCommittedBallot) {
+        public static Request of(LearnRequest request) {
+            return new Request(
+                    GroupMessages.ask(request),
+                    request.isSetLastCommittedBallot()
+                            ? OptionalLong.of(request.getLastCommittedBallot())
+                            : OptionalLong.empty());
+        }
+    }
+
+    private record Reading(long fromDecree, long atMs) {}
+
+    public LearnResponder(
+            LearnServices services,
+            Gpid gpid,
+            EventLoop loop,
+            MutationLog log,
+            History history,
+            Lineage lineage,
+            EngineSlot slot,
+            Path shelf,
+            Supplier<String> engineDamage,
+            RoleHost replica) {
+        this.services = services;
+        this.gpid = gpid;
+        this.loop = loop;
+        this.log = log;
+        this.history = history;
+        this.lineage = lineage;
+        this.slot = slot;
+        this.shelf = shelf;
+        this.engineDamage = engineDamage;
+        this.replica = replica;
+    }
+
+    public void onAsked(Request request, Responder<LearnReply> responder) {
+        if (replica.isClosed()) {
+            responder.reply(GroupMessages.refusal(ErrorCode.ERR_INVALID_STATE, "closed"));
+            return;
+        }
+        LearnAsk ask = request.ask();
+        Optional<String> divergence = findDivergence(request);
+        if (divergence.isPresent()) {
+            LOG.warn("{}: {} has diverged: {}", gpid, ask.learner(), divergence.get());
+            responder.reply(GroupMessages.refusal(ErrorCode.ERR_INCONSISTENT_STATE, divergence.get())
+                    .setDiverged(true));
+            return;
+        }
+        long token = ++lastToken;
+        unanswered.put(token, responder);
+        try {
+            replica.perform(replica.role().onLearnAsked(token, ask, loop.nowMs()));
+        } catch (RuntimeException | Error e) {
+            unanswered.remove(token); // who called answers
+            throw e;
+        }
+    }
+
+    /** Says how the learner's committed mutations contradict this primary's, if they do. */
+    private Optional<String> findDivergence(Request request) {
+        LearnAsk ask = request.ask();
+        Role role = replica.role();
+        // Only a primary that has committed all that it took over knows the whole history.
+        if (request.lastCommittedBallot().isEmpty()
+                || ask.needsCheckpoint()
+                || !role.status().serving()
+                || !role.configuration().ballot().equals(ask.ballot())) {
+            return Optional.empty();
+        }
+        long decree = ask.lastCommitted();
+        if (decree > history.committed()) {
+            return Optional.of("it has committed decree " + decree + ", and the primary only " + history.committed());
+        }
+        long theirs = request.lastCommittedBallot().getAsLong();
+        try {
+            long ours = lineage.ballotAt(decree);
+            return theirs == ours || theirs == Lineage.UNKNOWN || ours == Lineage.UNKNOWN
+                    ? Optional.empty()
+                    : Optional.of(
+                            "its decree " + decree + " is of ballot " + theirs + ", the primary's of ballot " + ours);
+        } catch (LogException e) {
+            // The lesson needs the same segment, and reports the damage.
+            LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, ask.learner(), e);
+            return Optional.empty();
+        }
+    }
+
+    public void teach(Effect.Teach effect) {
+        Responder<LearnReply> responder = unanswered.remove(effect.token());
+        if (responder == null) {
+            return;
+        }
+        LearnAsk ask = effect.ask();
+        switch (effect.lesson()) {
+            case REFUSE ->
+                responder.reply(GroupMessages.refusal(
+                        ErrorCode.ERR_INVALID_STATE,
+                        "asked under ballot " + ask.ballot() + ", here "
+                                + replica.role().name() + " of "
+                                + replica.role().configuration().ballot()));
+            case PREPARES -> responder.reply(LearnReplies.prepares(ask.lastCommitted() + 1));
+            case LOG -> loop.execute(Replies.guarded(responder, () -> teachLog(ask, responder)));
+            case CHECKPOINT -> teachCheckpoint(ask, responder);
+        }
+    }
+
+    private void teachLog(LearnAsk ask, Responder<LearnReply> responder) {
+        if (replica.isClosed()) {
+            responder.fail(ErrorCode.ERR_INVALID_STATE);
+            return;
+        }
+        long committed = history.committed();
+        List<Mutation> found =
+                LearnReplies.committedOf(readLog(ask.lastCommitted() + 1, LEARN_BYTES_MAX), ask, committed);
+        if (found.isEmpty()) {
+            teachCheckpoint(ask, responder);
+            return;
+        }
+        long last = found.get(found.size() - 1).decree();
+        boolean all = last == committed;
+        readings.put(ask.learner(), new Reading(last + 1, loop.nowMs()));
+        responder.reply(LearnReplies.log(found, all ? last + 1 : 0));
+        replica.perform(replica.role().onTaught(ask, last, all, loop.nowMs()));
+    }
+
+    /** The first decree of the log that a learner still needs, as far as is known; {@link Long#MAX_VALUE} for none. */
+    public long neededFrom() {
+        readings.values().removeIf(reading -> loop.nowMs() - reading.atMs() > READING_MS_MAX);
+        return readings.values().stream().mapToLong(Reading::fromDecree).min().orElse(Long.MAX_VALUE);
+    }
+
+    private void teachCheckpoint(LearnAsk ask, Responder<LearnReply> responder) {
+        String damage = engineDamage.get();
+        if (!damage.isEmpty()) {
+            responder.reply(GroupMessages.refusal(
+                    ErrorCode.ERR_CHECKPOINT_FAILED,
+                    "the only copy is damaged, and damage is not handed on: " + damage));
+            return;
+        }
+        Engine source = slot.watched();
+        long known = Math.min(ask.lastCommitted(), history.committed());
+        if (source.appliedDecree() < known) {
+            // A full disk holds it up, say. The learner may be the only other one that has what it would lose.
+            responder.reply(GroupMessages.refusal(
+                    ErrorCode.ERR_CHECKPOINT_FAILED,
+                    "applied up to " + source.appliedDecree() + " here, and the learner has " + known + ": ask again"));
+            return;
+        }
+        services.maintenance(shelf).execute(Replies.guarded(responder, () -> {
+            try {
+                var contents = services.shelf().take(gpid, ask.learner(), source, shelf);
+                LOG.info(
+                        "{}: {} learns from checkpoint {} at {}",
+                        gpid,
+                        ask.learner(),
+                        contents.id(),
+                        contents.decree());
+                responder.reply(LearnReplies.checkpoint(contents));
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("{}: no checkpoint for {}", gpid, ask.learner(), e);
+                responder.reply(GroupMessages.refusal(ErrorCode.ERR_CHECKPOINT_FAILED, String.valueOf(e.getMessage())));
+            }
+        }));
+    }
+
+    /** For a member that lags. */
+    public void readLog(Effect.ReadLog effect) {
+        loop.execute(() -> {
+            if (!replica.isClosed()) {
+                List<Mutation> found = readLog(
+                        effect.fromDecree(), services.settings().limits().prepareBytesMax());
+                replica.perform(replica.role().onLogRead(effect.peer(), effect.fromDecree(), found, loop.nowMs()));
+            }
+        });
+    }
+
+    /** A log that cannot be read has nothing to give: the peer gives its place up, or learns from a checkpoint. */
+    private List<Mutation> readLog(long fromDecree, int bytesMax) {
+        try {
+            return log.read(fromDecree, bytesMax);
+        } catch (LogException e) {
+            LOG.error("{}: the log cannot be read from {} on", gpid, fromDecree, e);
+            if (!replica.isClosed() && !OpenFiles.isExhaustion(e)) {
+                services.corruptions().onFound(gpid);
+                loop.execute(() -> replica.damaged(String.valueOf(e.getMessage())));
+            }
+            return List.of();
+        }
+    }
+
+    /** The replica closes: nobody learns here. */
+    public void close() {
+        unanswered.values().forEach(asked -> asked.fail(ErrorCode.ERR_INVALID_STATE));
+        unanswered.clear();
+    }
+}

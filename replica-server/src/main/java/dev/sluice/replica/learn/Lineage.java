@@ -1,0 +1,55 @@
+package dev.sluice.replica.learn;
+
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.mutation.Mutation;
+import dev.sluice.replica.replication.History;
+
+/**
+ * Tells under which ballots a replica's mutations were proposed. Replicas that have the same ballot at a decree have the same history up
+ * to it. Elections rank replicas by that ballot, and a primary compares it with a learner's. Belongs to the replica's loop.
+ */
+public final class Lineage {
+    public static final long UNKNOWN = 0;
+
+    private final History history;
+    private final MutationLog log;
+    /** Where the log lost the mutations that led to the engine's rows; -1 if it did not. */
+    private long brokenAt;
+
+    private long cachedDecree = -1;
+    private long cachedBallot;
+
+    public Lineage(History history, MutationLog log, long brokenAt) {
+        this.history = history;
+        this.log = log;
+        this.brokenAt = brokenAt;
+    }
+
+    /** {@link #UNKNOWN} if neither memory nor the log has the mutation. Throws {@code LogException} if the log is damaged. */
+    public long ballotAt(long decree) {
+        Mutation inMemory = history.find(decree);
+        if (inMemory != null) {
+            return inMemory.ballot().number();
+        }
+        if (decree < log.firstDecree() || decree > log.lastDecree()) {
+            return UNKNOWN;
+        }
+        // Only committed mutations leave memory, and those never change.
+        if (decree != cachedDecree) {
+            cachedBallot = log.read(decree, 1).get(0).ballot().number();
+            cachedDecree = decree;
+        }
+        return cachedBallot;
+    }
+
+    /** True if the rows cannot be compared with a primary's history, so that only a checkpoint can replace them safely. */
+    boolean isBroken() {
+        return brokenAt == history.committed();
+    }
+
+    /** A checkpoint replaced engine and log. */
+    public void onInstalled() {
+        brokenAt = -1;
+        cachedDecree = -1;
+    }
+}

@@ -1,0 +1,154 @@
+package dev.sluice.replica.lifecycle;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.driver.Reports;
+import dev.sluice.replica.replication.Configuration;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.wire.internal.PartitionDirective;
+import dev.sluice.wire.internal.ReplicaReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes damaged replicas out, and opens those again of which nobody else has the data. Belongs to the control loop. */
+final class DamagedReplicas {
+    private static final Logger LOG = LoggerFactory.getLogger(DamagedReplicas.class);
+
+    private final ReplicaServices services;
+    private final EventLoop control;
+    private final ReplicaTable table;
+    private final ReplicaOpener opener;
+    private final ReplicaCloser closer;
+    private final Supplier<String> clusterId;
+    private final Consumer<ReplicaReport> onReport;
+
+    DamagedReplicas(
+            ReplicaServices services,
+            EventLoop control,
+            ReplicaTable table,
+            ReplicaOpener opener,
+            ReplicaCloser closer,
+            Supplier<String> clusterId,
+            Consumer<ReplicaReport> onReport) {
+        this.services = services;
+        this.control = control;
+        this.table = table;
+        this.opener = opener;
+        this.closer = closer;
+        this.clusterId = clusterId;
+        this.onReport = onReport;
+    }
+
+    /** An open one that is damaged learns anew, as one that was found so. */
+    void takeOut(Replica replica, PartitionDirective directive) {
+        Gpid gpid = replica.gpid();
+        release(
+                replica,
+                directive,
+                false,
+                () -> control.execute(() -> {
+                    table.putDamaged(
+                            gpid, DamagedReplica.takenOut(new ReplicaDirectory(services.files(), replica.path())));
+                    table.settle(gpid);
+                }));
+    }
+
+    /** Opens again what is out because its node failed, if its disk is in order again and nobody else has the data. The others learn. */
+    void mend() {
+        for (Replica replica : table.open()) {
+            PartitionDirective told = replica.told();
+            if (replica.hasDiverged() && told != null && !table.isChanging(replica.gpid())) {
+                takeOut(replica, told);
+            } else if (replica.waitsForItsNode() && mayReopen(replica.gpid(), replica.path())) {
+                LOG.info("{}: nobody else has its data, and its disk is in order: it is opened anew", replica.gpid());
+                release(replica, told, true, () -> reopen(replica.gpid(), replica.path(), told));
+            }
+        }
+        table.damaged().forEach((gpid, damage) -> {
+            if (damage.mayOpenAgain(this::isAlone) && mayReopen(gpid, damage.path())) {
+                PartitionDirective newest = damage.newest();
+                table.begin(gpid, null, newest);
+                services.maintenance(damage.path()).execute(() -> reopen(gpid, damage.path(), newest));
+            }
+        });
+    }
+
+    private boolean mayReopen(Gpid gpid, Path path) {
+        return !table.isChanging(gpid) && services.disks().refusal(path) == null;
+    }
+
+    private boolean isAlone(PartitionDirective directive) {
+        HostPort self = services.self();
+        Configuration wanted = GroupMessages.configuration(directive);
+        return self.equals(wanted.primary()) && wanted.secondaries().isEmpty();
+    }
+
+    /** @param goesOn what the replica was told last is what counts, until something else comes */
+    private void release(Replica replica, @Nullable PartitionDirective newest, boolean goesOn, Runnable then) {
+        table.begin(replica.gpid(), replica.path(), newest);
+        replica.loop().execute(() -> {
+            replica.close();
+            if (goesOn) {
+                // It may have been told of another one after that; what came here since is newer still.
+                PartitionDirective last = replica.told();
+                control.execute(() -> table.keepIfNothingCame(replica.gpid(), last));
+            }
+            closer.release(replica, false, then);
+        });
+    }
+
+    /** Blocks. */
+    private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective told) {
+        ReplicaDirectory directory = new ReplicaDirectory(services.files(), path);
+        ReplicaDirectory.Identity identity = null;
+        try {
+            identity = readOrRebuild(gpid, directory, told);
+            opener.open(gpid, directory, identity, opened -> {
+                services.corruptions().onIntact(gpid);
+                table.putOpen(gpid, opened);
+                table.settle(gpid);
+            });
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("{}: cannot be opened again yet: {}", gpid, e.toString());
+            DamagedReplica still = DamagedReplica.by(e, directory, identity, services.disks());
+            control.execute(() -> {
+                PartitionDirective newest = table.end(gpid);
+                table.putDamaged(gpid, still);
+                if (newest != null) {
+                    still.hear(newest);
+                    onReport.accept(Reports.damaged(gpid, newest.getBallot(), still.message()));
+                }
+            });
+        }
+    }
+
+    /** The meta leader knows all that {@code replica.json} holds, so the last copy of a partition is not lost with that file. */
+    private ReplicaDirectory.Identity readOrRebuild(
+            Gpid gpid, ReplicaDirectory directory, @Nullable PartitionDirective told) throws IOException {
+        try {
+            return directory.read();
+        } catch (CorruptFileException e) {
+            if (told == null || !isAlone(told)) {
+                throw e;
+            }
+            LOG.warn("{}: {}; it is rebuilt from the meta leader's configuration", gpid, e.getMessage());
+            ReplicaDirectory.Identity rebuilt = new ReplicaDirectory.Identity(
+                    clusterId.get(),
+                    gpid,
+                    told.getApp(),
+                    GroupMessages.configuration(told).ballot());
+            directory.write(rebuilt);
+            return rebuilt;
+        }
+    }
+}

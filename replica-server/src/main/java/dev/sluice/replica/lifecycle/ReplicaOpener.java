@@ -1,0 +1,46 @@
+package dev.sluice.replica.lifecycle;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.storage.OpenedReplica;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Opens replicas where they lie, each on one of the node's event loops. */
+final class ReplicaOpener {
+    private final ReplicaServices services;
+    private final EventLoop control;
+    private final List<? extends EventLoop> loops;
+    private final Replicas.Listener listener;
+
+    /** @param listener hears their reports, on the control loop */
+    ReplicaOpener(
+            ReplicaServices services, EventLoop control, List<? extends EventLoop> loops, Replicas.Listener listener) {
+        this.services = services;
+        this.control = control;
+        this.loops = loops;
+        this.listener = listener;
+    }
+
+    /** Opens one, and hands it over on the control loop. Blocks. */
+    void open(Gpid gpid, ReplicaDirectory directory, ReplicaDirectory.Identity identity, Consumer<Replica> then)
+            throws IOException {
+        OpenedReplica opened = OpenedReplica.open(services, directory, gpid);
+        EventLoop loop = loops.get(Math.floorMod((gpid.hashCode() * 0x9E3779B9) >>> 16, loops.size()));
+        loop.execute(() -> {
+            Replica replica = new Replica(
+                    services,
+                    loop,
+                    directory,
+                    identity,
+                    opened,
+                    report -> control.execute(() -> listener.onReport(report)),
+                    epoch -> control.execute(() -> listener.onEpoch(gpid, epoch)));
+            control.execute(() -> then.accept(replica));
+        });
+    }
+}

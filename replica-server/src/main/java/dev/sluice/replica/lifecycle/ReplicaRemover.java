@@ -1,0 +1,100 @@
+package dev.sluice.replica.lifecycle;
+
+import dev.sluice.common.Ballot;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.wire.internal.PartitionDirective;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives replicas up when the leader says so: closes them, and puts them aside on their disk. Belongs to the control loop. */
+final class ReplicaRemover {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRemover.class);
+
+    private final ReplicaServices services;
+    private final EventLoop control;
+    private final ReplicaTable table;
+    private final ReplicaCloser closer;
+    private final Garbage garbage;
+    private final Consumer<Gpid> onRemoved;
+
+    ReplicaRemover(
+            ReplicaServices services,
+            EventLoop control,
+            ReplicaTable table,
+            ReplicaCloser closer,
+            Garbage garbage,
+            Consumer<Gpid> onRemoved) {
+        this.services = services;
+        this.control = control;
+        this.table = table;
+        this.closer = closer;
+        this.garbage = garbage;
+        this.onRemoved = onRemoved;
+    }
+
+    void giveUp(Replica replica, PartitionDirective directive) {
+        Gpid gpid = replica.gpid();
+        table.begin(gpid, null, null);
+        replica.loop().execute(() -> {
+            // What it says of itself on the disk counts too: it may have heard of nothing yet since the start.
+            if (isOld(gpid, directive, replica.reporter().ballot())) {
+                control.execute(() -> table.settle(gpid));
+                return;
+            }
+            replica.close();
+            // A publish that is applied is durable then, and needs its staged files no more.
+            closer.release(replica, true, () -> removeFromDisk(gpid, replica.path(), directive));
+        });
+    }
+
+    /** Gives up one that is not open. Also if there is nothing: the leader wants to hear that it is gone. */
+    void giveUpClosed(Gpid gpid, PartitionDirective directive) {
+        DamagedReplica damage = table.findDamaged(gpid);
+        ReplicaDirectory.Identity identity = damage == null ? null : damage.identity();
+        if (identity != null && isOld(gpid, directive, identity.ballot())) {
+            return;
+        }
+        table.remove(gpid);
+        if (damage == null) {
+            onRemoved.accept(gpid);
+            return;
+        }
+        table.begin(gpid, null, null);
+        services.maintenance(damage.path()).execute(() -> removeFromDisk(gpid, damage.path(), directive));
+    }
+
+    private static boolean isOld(Gpid gpid, PartitionDirective directive, Ballot here) {
+        boolean isOld = directive.getBallot() < here.number();
+        if (isOld) {
+            LOG.warn("{}: told to give up under ballot {}, here is {}: refused", gpid, directive.getBallot(), here);
+        }
+        return isOld;
+    }
+
+    /** What a load has staged goes at once; the rest stays for a while, as a last copy. Blocks. */
+    private void removeFromDisk(Gpid gpid, Path path, PartitionDirective directive) {
+        try {
+            services.files().deleteTree(new ReplicaDirectory(services.files(), path).load());
+        } catch (IOException e) {
+            LOG.warn("{}: what a load left is deleted with the rest", gpid, e);
+        }
+        try {
+            garbage.moveAside(path, Garbage.Kind.GIVEN_UP);
+            LOG.info("{}: given up, as the leader says (ballot {})", gpid, directive.getBallot());
+        } catch (IOException e) {
+            LOG.error("{}: {} cannot be renamed; the next start finds it again", gpid, path, e);
+        }
+        control.execute(() -> {
+            table.remove(gpid);
+            onRemoved.accept(gpid);
+            table.settle(gpid);
+        });
+    }
+}

@@ -1,0 +1,344 @@
+package dev.sluice.replica.lifecycle;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.ReplicaLookup;
+import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.replication.Configuration;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.upkeep.NodeScrubs;
+import dev.sluice.wire.internal.EpochOrder;
+import dev.sluice.wire.internal.PartitionDirective;
+import dev.sluice.wire.internal.ReplicaOnDisk;
+import dev.sluice.wire.internal.ReplicaReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicas of a node: finds them on disk, makes them as the leader says, and gives them up when it says so. Its own state
+ * belongs to the node's control loop; a replica is handed over with {@link #find}, from any thread.
+ */
+public final class Replicas implements ReplicaLookup {
+    private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
+    private static final int ELECTIONS_SINCE = 7;
+    private static final int OPEN_AT_ONCE = 3;
+    private static final long CLOSE_SECONDS_MAX = 60;
+
+    private final ReplicaServices services;
+    private final EventLoop control;
+    private final Supplier<String> clusterId;
+    private final Garbage garbage;
+    private final ReplicaTable table = new ReplicaTable(this::onDirective);
+    private final ReplicaOpener opener;
+    private final ReplicaCreator newReplicas;
+    private final DamagedReplicas damagedReplicas;
+    private final ReplicaRemover givenUpReplicas;
+    private final Semaphore openTurns = new Semaphore(OPEN_AT_ONCE);
+    private boolean closed;
+
+    /** Hears of changes, on the control loop. */
+    public interface Listener {
+        void onReport(ReplicaReport report);
+
+        void onRemoved(Gpid gpid);
+
+        /** Every member of a partition that is led here has ended that epoch. */
+        void onEpoch(Gpid gpid, long epoch);
+    }
+
+    /**
+     * @param mayLackReplicas a data directory of this node is not there: a replica that is not found may lie in it
+     * @param givenUpDelayMs how long a replica that was given up stays on the disk
+     * @param damagedDelayMs how long a damaged one does, after another took its place
+     */
+    public Replicas(
+            ReplicaServices services,
+            EventLoop control,
+            List<? extends EventLoop> loops,
+            Supplier<String> clusterId,
+            boolean mayLackReplicas,
+            long givenUpDelayMs,
+            long damagedDelayMs,
+            Listener listener) {
+        this.services = services;
+        this.control = control;
+        this.clusterId = clusterId;
+        this.garbage = new Garbage(
+                services.files(),
+                services.agreedClock(),
+                control,
+                services.maintenance(),
+                givenUpDelayMs,
+                damagedDelayMs);
+        this.opener = new ReplicaOpener(services, control, loops, listener);
+        ReplicaCloser closer = new ReplicaCloser(services, control);
+        this.newReplicas = new ReplicaCreator(
+                services, control, table, opener, garbage, clusterId, listener::onReport, mayLackReplicas);
+        this.damagedReplicas =
+                new DamagedReplicas(services, control, table, opener, closer, clusterId, listener::onReport);
+        this.givenUpReplicas = new ReplicaRemover(services, control, table, closer, garbage, listener::onRemoved);
+    }
+
+    @Override
+    public HostPort self() {
+        return services.self();
+    }
+
+    public NodeScrubs scrubs() {
+        return services.scrubs();
+    }
+
+    public Corruptions corruptions() {
+        return services.corruptions();
+    }
+
+    @Override
+    public @Nullable Replica find(Gpid gpid) {
+        return table.find(gpid);
+    }
+
+    public Collection<Replica> all() {
+        return table.open();
+    }
+
+    /** How many replicas lie in a data directory. */
+    public int countIn(DataDirectory directory) {
+        return (int) table.open().stream()
+                .filter(replica -> replica.path().startsWith(directory.path()))
+                .count();
+    }
+
+    /** Opens what lies on the disks; done when all are open. Before anything else. */
+    public CompletableFuture<Void> openAll() {
+        CompletableFuture<ReplicaDiscovery> looked = new CompletableFuture<>();
+        List<Path> data =
+                services.disks().usable().stream().map(DataDirectory::path).toList();
+        services.maintenance(data.get(0)).execute(() -> {
+            ReplicaDiscovery found = new ReplicaDiscovery(services.files(), clusterId.get(), garbage);
+            found.lookIn(data);
+            looked.complete(found);
+        });
+        return looked.thenCompose(found -> {
+            List<CompletableFuture<Void>> opened = new ArrayList<>();
+            for (ReplicaDiscovery.Found each : found.all()) {
+                CompletableFuture<Void> done = new CompletableFuture<>();
+                opened.add(done);
+                services.maintenance(each.directory().path()).execute(() -> openFound(each, done));
+            }
+            CompletableFuture<Void> noted = new CompletableFuture<>();
+            opened.add(noted);
+            control.execute(() -> {
+                newReplicas.onFound(found);
+                found.unidentified().forEach((gpid, damage) -> {
+                    LOG.error("{}: {} is {}: {}", gpid, damage.path(), damage.describe(), damage.message());
+                    services.corruptions().onFound(gpid);
+                    table.putDamaged(gpid, damage);
+                });
+                noted.complete(null);
+            });
+            return CompletableFuture.allOf(opened.toArray(new CompletableFuture<?>[0]));
+        });
+    }
+
+    private void openFound(ReplicaDiscovery.Found found, CompletableFuture<Void> done) {
+        Gpid gpid = found.identity().gpid();
+        // What the log of a replica still holds is in memory meanwhile: few at once, however many disks there are.
+        openTurns.acquireUninterruptibly();
+        try {
+            opener.open(gpid, found.directory(), found.identity(), opened -> {
+                table.putOpen(gpid, opened);
+                done.complete(null);
+            });
+        } catch (IOException | RuntimeException e) {
+            DamagedReplica damage = DamagedReplica.by(e, found.directory(), found.identity(), services.disks());
+            LOG.error("{}: {} is {}", gpid, damage.path(), damage.describe(), e);
+            if (damage.mayBeReplaced()) {
+                services.corruptions().onFound(gpid);
+            }
+            control.execute(() -> {
+                table.putDamaged(gpid, damage);
+                done.complete(null);
+            });
+        } finally {
+            openTurns.release();
+        }
+    }
+
+    /**
+     * What to say of the disk when registering: also the replicas that cannot be opened, so that an election can tell a damaged copy from
+     * none. A leader of an older format would prefer those to a member that is away, and does not hear of them.
+     */
+    public CompletableFuture<List<ReplicaOnDisk>> inventory() {
+        if (services.format().getAsInt() < ELECTIONS_SINCE) {
+            return onDisk();
+        }
+        return onDisk().thenApplyAsync(
+                        open -> Stream.concat(
+                                        open.stream(),
+                                        table.damaged().keySet().stream()
+                                                .map(gpid ->
+                                                        new ReplicaOnDisk(Wire.gpid(gpid), 0, 0, 0, 0).setFailed(true)))
+                                .toList(),
+                        control::execute);
+    }
+
+    /** Describes the replicas that are open. */
+    public CompletableFuture<List<ReplicaOnDisk>> onDisk() {
+        return gather(replica -> replica.reporter().onDisk());
+    }
+
+    /** All reports. */
+    public CompletableFuture<List<ReplicaReport>> reports() {
+        return gather(replica -> replica.reporter().report());
+    }
+
+    private <T> CompletableFuture<List<T>> gather(Function<Replica, T> question) {
+        List<CompletableFuture<T>> answers = new ArrayList<>();
+        for (Replica replica : table.open()) {
+            CompletableFuture<T> answer = new CompletableFuture<>();
+            answers.add(answer);
+            replica.loop().execute(() -> {
+                try {
+                    answer.complete(replica.isClosed() ? null : question.apply(replica));
+                } catch (RuntimeException e) {
+                    LOG.warn("{}: cannot say how it stands", replica.gpid(), e);
+                    answer.complete(null);
+                }
+            });
+        }
+        return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
+                .thenApply(all -> answers.stream()
+                        .map(CompletableFuture::join)
+                        .filter(Objects::nonNull)
+                        .toList());
+    }
+
+    /** What the leader wants of one partition; on the control loop. */
+    public void onDirective(PartitionDirective directive) {
+        if (closed || table.keep(directive)) {
+            return;
+        }
+        Gpid gpid = Wire.gpid(directive.getGpid());
+        Replica replica = table.find(gpid);
+        DamagedReplica damage = table.findDamaged(gpid);
+        if (damage != null) {
+            damage.hear(directive);
+        }
+        if (directive.isGiveUp()) {
+            newReplicas.onGivenUp(gpid, directive.getBallot());
+            services.corruptions().onGivenUp(gpid);
+            if (replica == null) {
+                givenUpReplicas.giveUpClosed(gpid, directive);
+            } else {
+                givenUpReplicas.giveUp(replica, directive);
+            }
+        } else if (replica != null && (replica.isDamaged() || replica.hasDiverged()) && isLearner(directive)) {
+            damagedReplicas.takeOut(replica, directive);
+        } else if (replica != null) {
+            replica.loop().execute(() -> replica.onDirective(directive));
+        } else if (isLearner(directive) || isMember(directive)) {
+            newReplicas.make(gpid, directive, isLearner(directive));
+        }
+    }
+
+    private boolean isLearner(PartitionDirective directive) {
+        return Wire.hostPorts(directive.getLearners()).contains(services.self());
+    }
+
+    private boolean isMember(PartitionDirective directive) {
+        HostPort self = services.self();
+        Configuration wanted = GroupMessages.configuration(directive);
+        return self.equals(wanted.primary()) || wanted.secondaries().contains(self);
+    }
+
+    /** What the leader says of an app's epochs; on the control loop. */
+    public void onEpochs(EpochOrder order) {
+        for (Replica replica : all()) {
+            if (replica.gpid().appId() == order.getAppId()) {
+                replica.loop().execute(() -> replica.epochs().onOrder(order));
+            }
+        }
+    }
+
+    /** The leader's listing is complete; on the control loop. */
+    public void onListed(Set<Gpid> named) {
+        for (Replica replica : table.open()) {
+            if (!named.contains(replica.gpid())) {
+                replica.loop().execute(replica::onNotNamed);
+            }
+        }
+    }
+
+    /**
+     * Opens those again that are out because their node failed, where nobody else has the data and the disk is in order
+     * again. The others learn.
+     */
+    public void mend() {
+        control.execute(() -> {
+            if (!closed) {
+                damagedReplicas.mend();
+            }
+        });
+    }
+
+    /** Flushes and closes all. Blocks, but not for ever: what a disk that hangs has not taken is in the log. */
+    public void close() {
+        try {
+            closeAll().get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            LOG.warn(
+                    "Not all of {} replicas are flushed and closed within {} s, as a disk is slow or hangs; what is missing is"
+                            + " replayed at the next start",
+                    table.open().size(),
+                    CLOSE_SECONDS_MAX);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("replicas cannot be closed", e.getCause());
+        }
+    }
+
+    /** Flushes and closes all; done when nothing is open any more. */
+    public CompletableFuture<Void> closeAll() {
+        CompletableFuture<Boolean> noMore = new CompletableFuture<>();
+        control.execute(() -> {
+            closed = true;
+            // One that is just being made would keep its engine open.
+            var unused = table.whenSettled().thenRun(() -> noMore.complete(true));
+        });
+        return noMore.thenCompose(nothing -> {
+                    List<CompletableFuture<Void>> ended = new ArrayList<>();
+                    for (Replica replica : table.open()) {
+                        CompletableFuture<Void> done = new CompletableFuture<>();
+                        ended.add(done);
+                        replica.loop().execute(() -> {
+                            replica.close();
+                            var unused = replica.release(true).whenComplete((released, failure) -> done.complete(null));
+                        });
+                    }
+                    return CompletableFuture.allOf(ended.toArray(new CompletableFuture<?>[0]));
+                })
+                .thenRun(table::clear);
+    }
+}

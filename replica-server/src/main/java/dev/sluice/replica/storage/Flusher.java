@@ -1,0 +1,251 @@
+package dev.sluice.replica.storage;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.replica.mutation.Change.Rows;
+import dev.sluice.replica.mutation.Mutation;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Flushes the engine every so often, and gives back the log that nobody needs any more. */
+public final class Flusher {
+    private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
+
+    /** A flush that did not bring what was wanted is repeated after this time. */
+    private static final long RETRY_MS = 1_000;
+    /** So many times the reserve is kept for learners that are taught from the log. */
+    private static final long LEARNERS_KEEP_TIMES_MAX = 4;
+
+    private static final long MIN_RESERVE_BYTES = 16 << 20;
+    /** On a disk that is nearly full less than this is not worth a flush. */
+    private static final long GIVEN_BACK_BYTES_MIN = 1 << 20;
+    /** What the engine has flushed by itself, because its memory was used up, is found in steps of so many bytes. */
+    private static final long STEP_BYTES = 1 << 20;
+
+    private static final long LOOK_MS = 1_000;
+
+    private final ReplicaSettings settings;
+    private final Executor maintenance;
+    private final WriteRoom room;
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final MutationLog log;
+    private final LongConsumer onDurable;
+    private final Consumer<EngineException> onBroken;
+    /** What was appended and is not known to be flushed. */
+    private final Deque<Mark> steps = new ArrayDeque<>();
+
+    private final LongSupplier neededFrom;
+    private long appendedBytes;
+    private long lookAtMs;
+    private long keptSinceBytes;
+    /** Up to here the flush that began last takes them. */
+    private long flushedBytes;
+    /** Up to here they are flushed. */
+    private long durableBytes;
+
+    private long flushedAtMs;
+    /** To be durable soon; a publish keeps its staged files until it is. */
+    private long wanted;
+
+    private long durable;
+    private boolean isTrimmedAtStart;
+    private long notBeforeMs;
+    /** The last flush did. */
+    private boolean failed;
+
+    private volatile CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
+    private volatile boolean stopped;
+
+    /** Up to that decree the log had taken so many bytes. */
+    private record Mark(long decree, long bytes) {}
+
+    public Flusher(
+            ReplicaSettings settings,
+            Executor maintenance,
+            WriteRoom room,
+            Gpid gpid,
+            EventLoop loop,
+            MutationLog log,
+            LongConsumer onDurable,
+            Consumer<EngineException> onBroken,
+            LongSupplier neededFrom) {
+        this.neededFrom = neededFrom;
+        this.settings = settings;
+        this.maintenance = maintenance;
+        this.room = room;
+        this.gpid = gpid;
+        this.loop = loop;
+        this.log = log;
+        this.onDurable = onDurable;
+        this.onBroken = onBroken;
+        this.flushedAtMs = loop.nowMs();
+    }
+
+    /** The log has brought so much back into memory: it counts until it is flushed, lest it grows from one run to the next. */
+    public void onReplayed(long bytes) {
+        appendedBytes += bytes;
+        room.onReplayed(bytes);
+    }
+
+    public void onAppended(Mutation mutation) {
+        long bytes = bytesOf(mutation);
+        appendedBytes += bytes;
+        room.onAppended(bytes);
+        Mark last = steps.peekLast();
+        if (appendedBytes - (last == null ? durableBytes : last.bytes()) >= STEP_BYTES) {
+            steps.addLast(new Mark(mutation.decree(), appendedBytes));
+        }
+    }
+
+    /** About as many as it takes in the log. */
+    static long bytesOf(Mutation mutation) {
+        long bytes = 64;
+        if (mutation.change() instanceof Rows rows) {
+            for (RowChange row : rows.rows()) {
+                byte[] value = row.value();
+                bytes += row.key().length + (value == null ? 0L : value.length);
+            }
+        }
+        return bytes;
+    }
+
+    /** At the next tick, and again until that decree is durable. */
+    public void flushSoon(long decree) {
+        wanted = Math.max(wanted, decree);
+        notBeforeMs = loop.nowMs();
+    }
+
+    /** Another engine took the place of the one before, and may stand behind it. */
+    public void onInstalled(long durableDecree) {
+        noteFlushed(appendedBytes);
+        durable = durableDecree;
+        wanted = durableDecree;
+    }
+
+    public boolean isBusy() {
+        return !running.isDone();
+    }
+
+    public void onTick(Engine engine) {
+        if (!isTrimmedAtStart) {
+            // The last run may have ended before any flush of its own, and this one may never need a flush.
+            isTrimmedAtStart = true;
+            trimLog(engine.durableDecree());
+        }
+        if (!steps.isEmpty() && loop.nowMs() >= lookAtMs) {
+            lookAtMs = loop.nowMs() + LOOK_MS;
+            takeFlushesOf(engine);
+        }
+        long unflushed = appendedBytes - flushedBytes;
+        boolean mayRepeat = loop.nowMs() >= notBeforeMs;
+        boolean due = failed
+                ? mayRepeat
+                : (mayRepeat && durable < wanted)
+                        || unflushed >= settings.flushBytes()
+                        || (mayRepeat && unflushed >= GIVEN_BACK_BYTES_MIN && room.isUsedUp())
+                        || (unflushed > 0 && loop.nowMs() - flushedAtMs >= settings.flushIntervalMs());
+        if (due && !isBusy()) {
+            flush(engine);
+        }
+    }
+
+    /** The log is given back after a flush from here only, so one is due all the same. */
+    private void takeFlushesOf(Engine engine) {
+        long flushed = engine.durableDecree();
+        while (!steps.isEmpty() && steps.getFirst().decree() <= flushed) {
+            noteFlushed(steps.removeFirst().bytes());
+        }
+    }
+
+    /** Due or not; not while another flush runs. */
+    void flush(Engine engine) {
+        notBeforeMs = loop.nowMs() + RETRY_MS;
+        CompletableFuture<Void> mine = new CompletableFuture<>();
+        running = mine;
+        flushedAtMs = loop.nowMs();
+        flushedBytes = appendedBytes;
+        long flushing = flushedBytes;
+        maintenance.execute(() -> {
+            long reached = -1;
+            try {
+                reached = stopped ? -1 : engine.flush();
+            } catch (RuntimeException e) {
+                LOG.warn("{}: flush failed; it is tried again", gpid, e);
+                if (e instanceof EngineException broken && broken.kind() != EngineException.Kind.OTHER) {
+                    loop.execute(() -> onBroken.accept(broken));
+                }
+            }
+            long flushed = reached;
+            // First: whoever waits for the end of this must not be overtaken by its result.
+            loop.execute(() -> onFlushed(flushed, flushing));
+            mine.complete(null);
+        });
+    }
+
+    private void onFlushed(long flushed, long bytes) {
+        failed = flushed < 0;
+        if (failed || stopped) {
+            return;
+        }
+        noteFlushed(bytes);
+        durable = flushed;
+        trimLog(flushed);
+        onDurable.accept(durable);
+    }
+
+    /** Keeps the reserve, as measured in the log itself, and whatever is not durable. */
+    private void trimLog(long durableDecree) {
+        // A learner can have a checkpoint; a disk that is nearly full has nothing but this to give back.
+        long reserveFrom = room.isUsedUp() ? Long.MAX_VALUE : log.startOfTail(settings.logReserveBytes());
+        long dropBefore = Math.min(reserveFrom, durableDecree + 1);
+        if (dropBefore > log.firstDecree()) {
+            try {
+                truncate(dropBefore);
+            } catch (LogException e) {
+                LOG.warn("{}: the log gives nothing back", gpid, e);
+            }
+        }
+    }
+
+    /** What learners are being taught from stays, until it is too much. */
+    private void truncate(long dropBefore) {
+        long needed = neededFrom.getAsLong();
+        boolean tooMuch = appendedBytes - keptSinceBytes
+                > LEARNERS_KEEP_TIMES_MAX * Math.max(MIN_RESERVE_BYTES, settings.logReserveBytes());
+        if (needed >= dropBefore || tooMuch) {
+            keptSinceBytes = appendedBytes;
+            log.truncateBefore(dropBefore);
+        } else {
+            log.truncateBefore(needed);
+        }
+    }
+
+    /** On the loop, and by whoever stops this: the result of the last flush may still be on its way then. */
+    private synchronized void noteFlushed(long bytes) {
+        if (bytes > durableBytes) {
+            room.onFlushed(bytes - durableBytes);
+            durableBytes = bytes;
+        }
+    }
+
+    /** No flush begins from here on; done when none runs any more. */
+    public CompletableFuture<Void> stop() {
+        stopped = true;
+        noteFlushed(appendedBytes);
+        return running;
+    }
+}

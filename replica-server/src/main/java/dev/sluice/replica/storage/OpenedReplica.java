@@ -1,0 +1,157 @@
+package dev.sluice.replica.storage;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.mutation.Mutation;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Engine and log of a replica, opened, the log replayed as far as it is known to be committed.
+ *
+ * @param uncommitted what the log holds behind it
+ * @param replayedBytes of the log; no flush has made them durable
+ * @param lineageBrokenAt the engine's decree, if the log has lost the mutations that led to it; otherwise -1
+ */
+public record OpenedReplica(
+        Engine engine, MutationLog log, List<Mutation> uncommitted, long replayedBytes, long lineageBrokenAt) {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenedReplica.class);
+    private static final int READ_BYTES = 4 << 20;
+
+    public OpenedReplica {
+        uncommitted = List.copyOf(uncommitted);
+    }
+
+    /** Blocks. */
+    public static OpenedReplica open(StorageServices services, ReplicaDirectory directory, Gpid gpid)
+            throws IOException {
+        directory.recover();
+        Engine engine = services.engines().open(directory.engine(), directory.allowsBehind());
+        MutationLog log;
+        try {
+            log = services.logs().apply(directory.log());
+        } catch (RuntimeException e) {
+            engine.close();
+            throw e;
+        }
+        try {
+            long found = engine.appliedDecree();
+            if (log.lastDecree() < found) {
+                LOG.info(
+                        "{}: the log ({} to {}) does not reach the engine at {}: it starts anew there",
+                        gpid,
+                        log.firstDecree(),
+                        log.lastDecree(),
+                        found);
+                if (found > 0) {
+                    // Noted first: after the restart the log looks like that of an installed checkpoint.
+                    directory.writeCommitted(CommitHint.ofLostMutation(found));
+                }
+                log.restartAfter(found);
+            }
+            CommitHint hint = directory.readCommitted();
+            AtomicLong replayedBytes = new AtomicLong();
+            List<Mutation> uncommitted = replay(
+                    engine,
+                    log,
+                    committed(gpid, hint, log),
+                    mutation -> replayedBytes.addAndGet(Flusher.bytesOf(mutation)));
+            LOG.info(
+                    "{}: opened at {}, replayed to {}, {} mutations behind it",
+                    gpid,
+                    found,
+                    engine.appliedDecree(),
+                    uncommitted.size());
+            return new OpenedReplica(
+                    engine,
+                    log,
+                    uncommitted,
+                    replayedBytes.get(),
+                    CommitHint.ofLostMutation(found).equals(hint) ? found : -1);
+        } catch (RuntimeException | IOException e) {
+            log.close();
+            engine.close();
+            throw e;
+        }
+    }
+
+    /**
+     * How far the log is known to be committed. The hint may have reached the disk before what it speaks of; then the log may
+     * hold what was replaced since, there and before, so that nothing of it is known.
+     */
+    static long committed(Gpid gpid, @Nullable CommitHint hint, MutationLog log) {
+        if (hint == null || hint.decree() < log.firstDecree()) {
+            return 0;
+        }
+        if (hint.decree() <= log.lastDecree()
+                && hint.equals(CommitHint.of(log.read(hint.decree(), 1).get(0)))) {
+            return hint.decree();
+        }
+        LOG.warn(
+                "{}: the log ends at decree {} and has lost the committed {}; only another replica can have it",
+                gpid,
+                log.lastDecree(),
+                hint);
+        return 0;
+    }
+
+    /** A publish that is not in the engine ends the replay: its files are the loads' business, once they are attached. */
+    static List<Mutation> replay(Engine engine, MutationLog log, long committed, Consumer<Mutation> onReplayed) {
+        List<Mutation> behind = new ArrayList<>();
+        long next = engine.appliedDecree() + 1;
+        if (next < log.firstDecree()) {
+            // The log is trimmed only behind a flush. A MANIFEST that is cut at a record boundary opens without an
+            // error.
+            throw new EngineException(
+                    EngineException.Kind.DAMAGE,
+                    "the engine has lost flushed data: it is at decree " + (next - 1) + ", and the log starts at "
+                            + log.firstDecree(),
+                    null);
+        }
+        boolean applying = true;
+        while (next <= log.lastDecree()) {
+            for (Mutation mutation : log.read(next, READ_BYTES)) {
+                applying &= mutation.decree() <= committed && canReplay(engine, mutation);
+                if (applying) {
+                    apply(engine, mutation);
+                    onReplayed.accept(mutation);
+                } else {
+                    behind.add(mutation);
+                }
+                next = mutation.decree() + 1;
+            }
+        }
+        return behind;
+    }
+
+    private static boolean canReplay(Engine engine, Mutation mutation) {
+        return !(mutation.change() instanceof Publish publish) || engine.publishedLoadId() >= publish.loadId();
+    }
+
+    private static void apply(Engine engine, Mutation mutation) {
+        if (mutation.change() instanceof Publish publish) {
+            engine.publish(mutation.decree(), publish, List.of());
+            return;
+        }
+        while (true) {
+            try {
+                Applier.applyTo(engine, mutation);
+                return;
+            } catch (EngineException e) {
+                if (e.kind() != EngineException.Kind.BUSY) {
+                    throw e;
+                }
+                engine.flush(); // nobody else writes here, so this is what it waits for
+            }
+        }
+    }
+}

@@ -1,0 +1,265 @@
+package dev.sluice.replica.upkeep;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.time.ClockTolerance;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.upkeep.NodeScrubs.State;
+import java.nio.file.Path;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a member is scrubbed, paces the {@link ScrubPass}, and records its progress. Belongs to the replica's loop. */
+public final class Scrub {
+    private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+    /** Delay of a replica's first scrub, and of the retry after a failure. */
+    private static final long DELAY_MS = 600_000;
+
+    private static final long SAVE_MS = 5_000;
+
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final Executor maintenance;
+    private final FileSystem files;
+    private final Path path;
+    private final NodeScrubs node;
+    private final EngineSlot slot;
+    private final MutationLog log;
+    private final ReplicaHealth health;
+    private final long openedAtMs;
+
+    private volatile ScrubProgress progress = ScrubProgress.NONE;
+    private ScrubProgress saved = ScrubProgress.NONE;
+    private @Nullable ScrubPass pass;
+    private boolean isLoaded;
+    private boolean isRequested;
+    /** The next pass must not resume: files that were verified before may be damaged. */
+    private boolean startsOver;
+
+    private boolean isMember;
+    private boolean isDamageRecorded;
+    /** A task or a timer is pending. */
+    private boolean isBusy;
+
+    private volatile boolean closed;
+    private long notBeforeMs;
+    private long saveAtMs;
+
+    Scrub(
+            UpkeepServices services,
+            Gpid gpid,
+            EventLoop loop,
+            ReplicaDirectory directory,
+            EngineSlot slot,
+            MutationLog log,
+            ReplicaHealth health) {
+        this.gpid = gpid;
+        this.loop = loop;
+        this.maintenance = services.maintenance(directory.path());
+        this.files = services.files();
+        this.path = directory.scrub();
+        this.node = services.scrubs();
+        this.slot = slot;
+        this.log = log;
+        this.health = health;
+        this.openedAtMs = loop.nowMs();
+        this.notBeforeMs = openedAtMs;
+        this.saveAtMs = openedAtMs;
+    }
+
+    /** Wall-clock time at which the last scrub completed; 0 if none has. Any thread. */
+    public long completedMs() {
+        return progress.completedMs();
+    }
+
+    /** Time since the last completed scrub; without one, since the first began or the replica was opened. Any thread. */
+    public long ageMs() {
+        ScrubProgress now = progress;
+        long sinceMs = now.completedMs() == 0 ? now.dueSinceMs() : now.completedMs();
+        return Math.max(0, sinceMs == 0 ? loop.nowMs() - openedAtMs : loop.wallMs() - sinceMs);
+    }
+
+    /** Scrubs all data now, from the beginning. The result goes to {@link NodeScrubs#results}. */
+    public void request() {
+        isRequested = true;
+        startsOver = true;
+        pass = null;
+        node.setResult(gpid, State.RUNNING, "");
+        if (closed) {
+            end(State.FAILED, "the replica was closed");
+        }
+    }
+
+    void onTick(boolean member) {
+        isMember = member && !slot.isVacant();
+        advance();
+    }
+
+    void close() {
+        closed = true;
+        end(State.FAILED, "the replica was closed");
+    }
+
+    private void advance() {
+        if (isBusy || closed) {
+            return;
+        }
+        String damage = health.engineDamage();
+        if (!isLoaded && (isMember || !damage.isEmpty())) {
+            load();
+        } else if (!damage.isEmpty()) {
+            end(State.CORRUPT, damage);
+            recordDamage();
+        } else if (!isMember) {
+            end(State.FAILED, "the replica is not a member of its partition");
+            // A learner may get another engine, whose files have other numbers.
+            startsOver |= slot.isVacant();
+        } else if (!progress.equals(saved) && (pass == null || loop.nowMs() >= saveAtMs)) {
+            save();
+        } else if (!isRequested && pass == null && !isDue()) {
+            node.leave(this);
+        } else if (node.hasTurn(this, isRequested)) {
+            step();
+        }
+    }
+
+    private boolean isDue() {
+        long intervalMs = node.intervalMs();
+        if (loop.nowMs() < notBeforeMs) {
+            return false;
+        }
+        if (progress.dueSinceMs() != 0) {
+            return true;
+        }
+        if (intervalMs == 0) {
+            return false;
+        }
+        return progress.completedMs() == 0
+                ? ageMs() >= Math.min(intervalMs, DELAY_MS)
+                : ageMs() >= intervalMs || ClockTolerance.isInFuture(progress.completedMs(), loop.wallMs());
+    }
+
+    /** A restart forgets that the replica is damaged. An unfinished scrub on the disk makes it find the damage again at once. */
+    private void recordDamage() {
+        if (!isDamageRecorded) {
+            isDamageRecorded = true;
+            progress = progress.at(0, loop.wallMs());
+            save();
+        }
+    }
+
+    private void load() {
+        inBackground(() -> {
+            ScrubProgress found = ScrubProgress.read(files, path);
+            return () -> {
+                progress = found;
+                saved = found;
+                isLoaded = true;
+            };
+        });
+    }
+
+    private void save() {
+        ScrubProgress saving = progress;
+        saveAtMs = loop.nowMs() + SAVE_MS;
+        inBackground(() -> {
+            if (!closed) {
+                saving.write(files, path);
+            }
+            return () -> saved = saving;
+        });
+    }
+
+    private void step() {
+        if (pass == null) {
+            pass = new ScrubPass(files, slot.watched(), log, startsOver ? 0 : progress.verifiedFile());
+            startsOver = false;
+            isDamageRecorded = false;
+        }
+        ScrubPass current = pass;
+        long waitMs = node.tryAcquire(current.nextBytes());
+        if (waitMs > 0) {
+            isBusy = true;
+            loop.schedule(waitMs, this::resume);
+            return;
+        }
+        inBackground(() -> {
+            try {
+                boolean isComplete = current.step();
+                return () -> onStep(current, isComplete);
+            } catch (RuntimeException e) {
+                return () -> onFailure(current, e);
+            }
+        });
+    }
+
+    private void onStep(ScrubPass stepped, boolean isComplete) {
+        if (!stepped.equals(pass)) {
+            return;
+        }
+        if (isComplete) {
+            LOG.info("{}: scrub completed, no corruption found", gpid);
+            progress = new ScrubProgress(loop.wallMs(), 0, 0);
+            node.onCompleted();
+            end(State.INTACT, "");
+        } else {
+            progress = progress.at(stepped.verifiedFile(), loop.wallMs());
+        }
+    }
+
+    /** The watched engine has reported its own damage already. */
+    private void onFailure(ScrubPass stepped, RuntimeException failure) {
+        if (!stepped.equals(pass)) {
+            return;
+        }
+        LOG.warn("{}: the scrub failed", gpid, failure);
+        notBeforeMs = loop.nowMs() + DELAY_MS;
+        String message = String.valueOf(failure.getMessage());
+        boolean isLogCorrupt = failure instanceof LogException && !OpenFiles.isExhaustion(failure);
+        boolean isCorrupt =
+                isLogCorrupt || (failure instanceof EngineException e && e.kind() == EngineException.Kind.DAMAGE);
+        end(isCorrupt ? State.CORRUPT : State.FAILED, message);
+        if (isLogCorrupt) {
+            health.onLogDamage(message);
+        }
+    }
+
+    private void end(State state, String message) {
+        if (isRequested) {
+            node.setResult(gpid, state, message);
+        }
+        isRequested = false;
+        pass = null;
+        node.leave(this);
+    }
+
+    /** Blocks, and returns what is to run on the loop afterwards. */
+    private interface DiskWork {
+        Runnable run();
+    }
+
+    private void inBackground(DiskWork work) {
+        isBusy = true;
+        maintenance.execute(() -> {
+            Runnable then = work.run();
+            loop.execute(() -> {
+                then.run();
+                resume();
+            });
+        });
+    }
+
+    private void resume() {
+        isBusy = false;
+        advance();
+    }
+}

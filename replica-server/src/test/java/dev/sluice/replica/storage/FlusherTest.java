@@ -1,0 +1,241 @@
+package dev.sluice.replica.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.Ballot;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.LogOptions;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.log.SegmentedMutationLog;
+import dev.sluice.replica.mutation.Change;
+import dev.sluice.replica.mutation.Mutation;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
+
+final class FlusherTest {
+    private static final Path DIRECTORY = Path.of("/replica");
+    private static final int SEGMENT_BYTES = 200;
+    private static final long RESERVE_BYTES = 1_500;
+
+    private final VirtualTime time = new VirtualTime();
+    private final CrashableFileSystem files = new CrashableFileSystem();
+    /** Counted, not written. */
+    private static final byte[] MIB = new byte[1 << 20];
+
+    private final List<Long> durable = new ArrayList<>();
+
+    /** B.1: what a publish has staged is deleted once it is durable; a flush that failed once must not keep it for ever. */
+    @Test
+    void whatIsWantedDurableIsFlushedUntilItIs() throws Exception {
+        files.createDirectories(DIRECTORY);
+        AtomicInteger flushes = new AtomicInteger();
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        engines.setCrashPoint(step -> {
+            if (step == InMemoryEngineFactory.Step.BEFORE_FLUSH && flushes.incrementAndGet() < 3) {
+                throw new EngineException("the disk is busy");
+            }
+        });
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log =
+                        SegmentedMutationLog.open(files, DIRECTORY.resolve("log"), LogOptions.DEFAULT, Runnable::run)) {
+            Flusher flusher = new Flusher(
+                    ReplicaSettings.DEFAULT,
+                    time::execute,
+                    new WriteRoom(),
+                    new Gpid(1, 0),
+                    time,
+                    log,
+                    durable::add,
+                    broken -> {
+                        throw new IllegalStateException("a busy disk is neither damage nor a failure", broken);
+                    },
+                    () -> Long.MAX_VALUE);
+            engine.apply(1, List.of());
+            flusher.flushSoon(1);
+            for (int tick = 0; tick < 100; tick++) {
+                flusher.onTick(engine);
+                time.advance(100);
+            }
+            assertThat(durable).containsExactly(1L);
+            assertThat(flushes).hasValue(3);
+            // What took the engine's place stands behind it.
+            flusher.onInstalled(0);
+            flusher.flushSoon(1);
+            flusher.onTick(engine);
+            time.advance(100);
+            assertThat(flushes).hasValue(4);
+        }
+    }
+
+    /** A restart replays only what neither this nor the engine itself has flushed. */
+    @Test
+    void whatTheEngineFlushesByItselfIsNoMoreToBeReplayed() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log =
+                        SegmentedMutationLog.open(files, DIRECTORY.resolve("log"), LogOptions.DEFAULT, Runnable::run)) {
+            WriteRoom room = new WriteRoom();
+            Flusher flusher = new Flusher(
+                    ReplicaSettings.DEFAULT,
+                    time::execute,
+                    room,
+                    new Gpid(1, 0),
+                    time,
+                    log,
+                    durable::add,
+                    broken -> {
+                        throw new IllegalStateException("nothing fails here", broken);
+                    },
+                    () -> Long.MAX_VALUE);
+            for (int decree = 1; decree <= 8; decree++) {
+                flusher.onAppended(mebibyte(decree));
+                engine.apply(decree, List.of());
+                if (decree == 6) {
+                    engine.flush();
+                }
+            }
+            assertThat(room.unflushedBytes()).isGreaterThan(8 << 20);
+            flusher.onTick(engine);
+            assertThat(room.unflushedBytes()).isBetween(2L << 20, (2L << 20) + 1_000);
+            assertThat(durable).as("flushes from here").isEmpty();
+        }
+    }
+
+    private static Mutation mebibyte(long decree) {
+        return new Mutation(
+                decree, new Ballot(1), decree, new Change.Rows(List.of(new Change.RowChange(new byte[] {1}, MIB))));
+    }
+
+    /** What a learner is taught from stays in the log, but not for ever. */
+    @Test
+    void theLogIsKeptForALearnerUntilItIsTooMuch() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log = openSmallLog()) {
+            long[] needed = {3};
+            Flusher flusher = flusher(log, RESERVE_BYTES, () -> needed[0]);
+            long decree = 0;
+            while (decree < 60) {
+                decree = appendMiB(flusher, log, engine, decree);
+            }
+            assertThat(log.firstDecree()).as("the learner still reads there").isLessThanOrEqualTo(3);
+            while (decree < 100) {
+                decree = appendMiB(flusher, log, engine, decree);
+            }
+            assertThat(log.firstDecree()).as("64 MiB is too much").isGreaterThan(30);
+            long before = log.firstDecree();
+            needed[0] = Long.MAX_VALUE;
+            for (int i = 0; i < 10; i++) {
+                decree = appendMiB(flusher, log, engine, decree);
+            }
+            assertThat(log.firstDecree()).isGreaterThan(before);
+        }
+    }
+
+    @Test
+    void theReserveHoldsThoughNoRunFillsIt() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        for (int run = 0; run < 40; run++) {
+            try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                    MutationLog log = openSmallLog()) {
+                Flusher flusher = flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE);
+                for (int i = 0; i < 5; i++) {
+                    appendMiB(flusher, log, engine, log.lastDecree());
+                }
+            }
+        }
+        assertThat(logBytes()).isBetween(RESERVE_BYTES, RESERVE_BYTES + 4 * SEGMENT_BYTES);
+    }
+
+    @Test
+    void aLogAboveItsReserveIsTrimmedAtTheStartWithoutAWrite() throws Exception {
+        files.createDirectories(DIRECTORY);
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log = openSmallLog()) {
+            Flusher unlimited = flusher(log, Long.MAX_VALUE / 8, () -> Long.MAX_VALUE);
+            while (log.lastDecree() < 200) {
+                appendMiB(unlimited, log, engine, log.lastDecree());
+            }
+            assertThat(logBytes()).isGreaterThan(4 * RESERVE_BYTES);
+
+            flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE).onTick(engine);
+
+            assertThat(logBytes()).isBetween(RESERVE_BYTES, RESERVE_BYTES + 4 * SEGMENT_BYTES);
+        }
+    }
+
+    private MutationLog openSmallLog() {
+        return SegmentedMutationLog.open(
+                files, DIRECTORY.resolve("log"), LogOptions.DEFAULT.withSegmentBytesMax(SEGMENT_BYTES), Runnable::run);
+    }
+
+    private long logBytes() throws Exception {
+        long bytes = 0;
+        for (String name : files.list(DIRECTORY.resolve("log"))) {
+            try (FileSystem.File file =
+                    files.openForRead(DIRECTORY.resolve("log").resolve(name))) {
+                bytes += file.size();
+            }
+        }
+        return bytes;
+    }
+
+    private Flusher flusher(MutationLog log, long reserveBytes, LongSupplier neededFrom) {
+        ReplicaSettings usual = ReplicaSettings.DEFAULT;
+        ReplicaSettings settings = new ReplicaSettings(
+                usual.limits(),
+                usual.flushIntervalMs(),
+                usual.flushBytes(),
+                reserveBytes,
+                usual.logFsync(),
+                usual.rejectsWritesWhenFull(),
+                usual.expiry(),
+                usual.retention(),
+                usual.compaction());
+        return new Flusher(
+                settings,
+                time::execute,
+                new WriteRoom(),
+                new Gpid(1, 0),
+                time,
+                log,
+                durable::add,
+                broken -> {},
+                neededFrom);
+    }
+
+    private long appendMiB(Flusher flusher, MutationLog log, Engine engine, long last) {
+        Mutation mutation = new Mutation(last + 1, new Ballot(1), last + 1, new Change.Nothing());
+        log.append(List.of(mutation), false, new MutationLog.Completion() {
+            @Override
+            public void onWritten() {}
+
+            @Override
+            public void onFailed(LogException error) {
+                throw error;
+            }
+        });
+        engine.apply(last + 1, List.of());
+        flusher.onAppended(mebibyte(last + 1));
+        flusher.flushSoon(last + 1);
+        flusher.onTick(engine);
+        time.advance(100);
+        return last + 1;
+    }
+}
