@@ -52,6 +52,7 @@ class TestCommandTest {
         Files.copy(
                 Path.of("../bin/sluice"),
                 Files.createDirectories(home.resolve("bin")).resolve("sluice"));
+        Files.copy(Path.of("../bin/checkout.sh"), home.resolve("bin/checkout.sh"));
         Files.createFile(home.resolve("pom.xml"));
         // The launcher finds these programs, and so installs nothing.
         for (String program : List.of("ip", "unshare", "chromium", "faketime")) {
@@ -104,6 +105,19 @@ class TestCommandTest {
         assertThat(run(PASSED, 0, "--tries=0").lastLine()).contains("a factor from 1 to");
     }
 
+    @Test
+    void aPackageRefusesTheDevelopmentCommands() throws Exception {
+        Files.delete(home.resolve("bin/checkout.sh"));
+        Files.delete(home.resolve("pom.xml"));
+        Files.createDirectories(home.resolve("lib"));
+
+        for (String command : List.of("test", "benchmark", "package", "plugin")) {
+            Result result = launch(List.of("bash", "bin/sluice", command));
+            assertThat(result.lastLine()).startsWith("sluice: " + command + " needs a checkout of the sources");
+            assertThat(result.code).isOne();
+        }
+    }
+
     private Result run(String report, int mavenCode, String... arguments) throws Exception {
         Files.writeString(home.resolve("report"), report);
         script("mvn", """
@@ -113,6 +127,10 @@ class TestCommandTest {
                 exit""" + " " + mavenCode);
         List<String> command = new ArrayList<>(List.of("bash", "bin/sluice", "test"));
         command.addAll(List.of(arguments));
+        return launch(command);
+    }
+
+    private Result launch(List<String> command) throws Exception {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true);
         builder.environment().put("PATH", home.resolve("bin") + ":" + System.getenv("PATH"));

@@ -1,0 +1,299 @@
+# shellcheck shell=bash
+# The part of bin/sluice that only a checkout has: building, testing, benchmarks, plugins and packages. bin/sluice sources this file
+# and calls run_in_checkout. Check both with `shellcheck -x -a bin/sluice`.
+# shellcheck disable=SC2154 # bin/sluice sets the variables
+
+# One test makes machines out of network namespaces, to cut them off from each other.
+prepare_machines() {
+  if ! command -v ip >/dev/null 2>&1 && can_install; then
+    (install_first_of iproute2) || true
+  fi
+  unshare --net ip link >/dev/null 2>&1 ||
+    say "CutMachinesTest will not run: it needs network namespaces, so root and iproute2"
+}
+
+# One test looks at the web page in a real browser.
+prepare_browser() {
+  [ -z "${CHROMIUM:-}" ] || return 0
+  if ! command -v chromium >/dev/null 2>&1 && can_install; then
+    (install_first_of chromium) || true
+  fi
+  command -v chromium >/dev/null 2>&1 || command -v google-chrome >/dev/null 2>&1 ||
+    say "WebPageTest will not run: it needs Chromium, on PATH or named by the variable CHROMIUM"
+}
+
+# The old-cluster test steps the clocks of real servers.
+prepare_clocks() {
+  if ! command -v faketime >/dev/null 2>&1 && can_install; then
+    (install_first_of faketime) || true
+  fi
+  command -v faketime >/dev/null 2>&1 || say "tests with stepped clocks will not run: they need faketime on PATH"
+}
+
+need_maven() {
+  command -v mvn >/dev/null 2>&1 && return
+  can_install || die "Maven 3.8.7 or later is needed: install it (Debian, Ubuntu: apt-get install maven)"
+  install_first_of maven
+}
+
+maven() {
+  need_java jdk
+  need_maven
+  (cd "$home" && JAVA_HOME=$(dirname "$(dirname "$java")") mvn -B "$@")
+}
+
+test_usage() {
+  cat <<'END'
+Usage: bin/sluice test [--long] [--explore[=SEED]] [--tries=FACTOR] [MAVEN ARGUMENTS]
+Builds Sluice and runs the short tests, with fixed seeds.
+  --long            run the long tests instead: real processes, S3, HDFS, Spark, earlier releases, long simulations
+  --explore[=SEED]  run randomized tests with new seeds; SEED repeats such a run
+  --tries=FACTOR    multiply the tries of every property test
+END
+}
+
+# Applies a `find` action to the XML reports of the tests of all modules.
+find_test_reports() {
+  local directory
+  for directory in "$home"/*/target/surefire-reports "$home"/bulkload/*/target/surefire-reports; do
+    [ ! -d "$directory" ] || find "$directory" -name 'TEST-*.xml' "$@"
+  done
+}
+
+# Lists the failed tests and prints the totals as the last line. Fails if Maven or a test failed, or if no test ran.
+summarize_tests() {
+  local maven_status=$1
+  # Captured output is in CDATA sections, where it may look like a report.
+  find_test_reports -exec cat {} + | LC_ALL=C awk -v maven_status="$maven_status" '
+    function attribute(name) {
+      match($0, " " name "=\"[^\"]*")
+      return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
+    }
+    !in_text && /^ *<testcase / { tests++; test = attribute("classname") "." attribute("name") }
+    !in_text && /^ *<(failure|error)[ >\/]/ { failed++; print "FAILED " test }
+    !in_text && /^ *<skipped[ >\/]/ { skipped++; print "SKIPPED " test }
+    { last = split($0, parts, /<!\[CDATA\[/); in_text = (in_text || last > 1) && !index(parts[last], "]]>") }
+    END {
+      if (maven_status != 0) print "sluice: the build failed before all tests had run, see above"
+      else if (tests == 0) print "sluice: no test ran; tests with the tag long need --long, the others run without it"
+      printf "%d passed, %d failed, %d skipped\n", tests - failed - skipped, failed, skipped
+      exit maven_status != 0 || failed > 0 || tests == 0
+    }'
+}
+
+run_tests() {
+  local argument long='' seed='' color=auto status=0 options=()
+  for argument in "$@"; do
+    case "$argument" in
+      -h | --help) test_usage && return ;;
+      --long) long=true ;;
+      --explore) seed=$((RANDOM * 30000 + RANDOM)) ;;
+      --explore=*)
+        seed=${argument#*=}
+        [[ $seed =~ ^(0|[1-9][0-9]{0,8})$ ]] || die "$argument: expected a seed from 0 to 999999999"
+        ;;
+      --tries | --tries=*)
+        [[ $argument =~ ^--tries=([1-9][0-9]{0,4})$ ]] || die "$argument: expected --tries=FACTOR, with a factor from 1 to 99999"
+        options+=("-Dsluice.tries.factor=${BASH_REMATCH[1]}")
+        ;;
+      *) options+=("$argument") ;;
+    esac
+  done
+  if [ -n "$long" ]; then
+    say "building and running the long tests"
+    prepare_machines
+    prepare_browser
+    prepare_clocks
+    options+=(-Dgroups=long)
+  else
+    say "building and running the short tests; 'bin/sluice test --long' runs the others"
+    # The format check takes a minute on a fresh checkout, so it runs with the long tests.
+    options+=(-DexcludedGroups=long -Dspotless.check.skip=true)
+  fi
+  if [ -n "$seed" ]; then
+    say "exploring new seeds; repeat this run with --explore=$seed"
+    options+=("-Dsluice.seeds.first=$seed")
+  fi
+  [ -t 1 ] || color=never
+  find_test_reports -delete
+  # A failed test does not stop the modules after it. The summary decides the exit code.
+  maven -Dstyle.color=$color -Dmaven.test.failure.ignore=true verify "${options[@]}" || status=$?
+  # Maven may leave an escape sequence without a line break.
+  echo
+  [ -z "$seed" ] || say "repeat this run with --explore=$seed"
+  summarize_tests "$status"
+}
+
+# True if a source is newer than the last build of that module, or there was none.
+stale() {
+  local stamp="$home/$1/target/built"
+  [ ! -f "$stamp" ] ||
+    [ -n "$(find "$home" \( -name target -o -name .git \) -prune -o -type f \
+      \( -path '*/src/main/*' -o -path '*/src/testing/*' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]
+}
+
+# Runs Maven, and shows what it says only if it fails.
+quiet_maven() {
+  local log
+  log=$(mktemp)
+  if ! maven -q -Dstyle.color=never "$@" >"$log" 2>&1; then
+    cat "$log" >&2
+    rm -f "$log"
+    die "the build failed, see above"
+  fi
+  rm -f "$log"
+}
+
+# Builds a module with what it needs, as far as the arguments of Maven behind it say.
+quiet_build() {
+  local module=$1
+  shift
+  need_java jdk
+  need_maven
+  say "building $module (the first time this takes a minute or two) …"
+  quiet_maven -Dspotless.check.skip=true -pl "$module" -am "$@"
+  touch "$home/$module/target/built"
+  say "built"
+}
+
+# Builds a module and the installed plugins if they are stale, and sets $classpath and $java.
+build() {
+  local module=$1 name
+  if [ -d "$home/lib" ]; then
+    use_package
+    return
+  fi
+  if stale "$module"; then
+    quiet_build "$module" -Dmaven.test.skip=true package
+    # What is built here has dist in it.
+    touch "$home/dist/target/built"
+    keep_classes
+  fi
+  need_java jdk
+  find_plugins
+  for name in ${plugins[@]+"${plugins[@]}"}; do
+    if [ -d "$home/bulkload/$name/src/main" ] && stale "bulkload/$name"; then
+      install_plugin "$name"
+    fi
+  done
+  set_classpath "$home/$module/target/lib"
+}
+
+# Keeps what `fileset build` loads as Java has it in memory: it starts in half the time with that, and also without it. Picocli's
+# classes are of an old kind, which -XX:ArchiveClassesAtExit would leave out.
+keep_classes() {
+  local scratch
+  scratch=$(mktemp -d)
+  printf 'key\tvalue\n' >"$scratch/rows.tsv"
+  rm -f "$kept_classes"
+  # shellcheck disable=SC2086 # options are words
+  {
+    "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/classes" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
+      fileset build "$scratch/rows.tsv" --no-header --root="$scratch/sets" --app=rows --partitions=1 &&
+      "$java" $native $tight_heap -Xshare:dump -XX:SharedClassListFile="$scratch/classes" -XX:SharedArchiveFile="$kept_classes" \
+        -cp "$home/dist/target/lib/*" &&
+      cp "${java%/bin/java}/release" "$kept_classes.release"
+  } >/dev/null 2>&1 || true
+  rm -rf "$scratch"
+}
+
+# `benchmark build` runs the Spark sink by a class among its tests, unless it is told to leave it out.
+build_spark_job() {
+  local module=bulkload/spark
+  case "$1" in
+    *--help* | *--sides[=\ ]*) case "$1" in *spark*) ;; *) return 0 ;; esac ;;
+  esac
+  if stale "$module" || [ ! -f "$home/$module/target/test-classpath.txt" ] || [ ! -f "$home/$module/target/test-jvm-options.txt" ] ||
+    [ -n "$(find "$home/$module/src/test" -name BuildJob.java -newer "$home/$module/target/built")" ]; then
+    quiet_build "$module" -DskipTests process-test-classes
+  fi
+}
+
+# Builds a plugin, and puts it where the next start finds it.
+install_plugin() {
+  local name=${1:-}
+  case "$name" in
+    s3 | hdfs | parquet) ;;
+    *) die "plugin '$name': expected s3, hdfs or parquet" ;;
+  esac
+  quiet_build "bulkload/$name" -Dmaven.test.skip=true package
+  mkdir -p "$home/plugins"
+  rm -rf "$home/plugins/.$name.new" "$home/plugins/.$name.old"
+  cp -r "$home/bulkload/$name/target/plugin" "$home/plugins/.$name.new"
+  # What runs keeps the files that it has open, and finds the others under their names again at once.
+  [ ! -d "$home/plugins/$name" ] || mv "$home/plugins/$name" "$home/plugins/.$name.old"
+  mv "$home/plugins/.$name.new" "$home/plugins/$name"
+  rm -rf "$home/plugins/.$name.old"
+  say "installed in plugins/$name; what needs it has it when it starts next"
+}
+
+# Packs all but a JVM for machines without the sources, as all kinds of package or as one. Two packages of one commit are equal.
+make_package() {
+  local kind=${1:-} name
+  case "$kind" in
+    '' | tar | deb | maven) ;;
+    *) die "package '$kind': expected tar, deb or maven, or nothing for all" ;;
+  esac
+  if [ "$kind" = maven ]; then
+    make_repository
+    echo "$home/dist/target/maven"
+    return
+  fi
+  build dist
+  name=sluice-$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$home/pom.xml" | head -n 1)
+  make_archive "$name" "$home/dist/target/$name.tar.gz"
+  [ "$kind" = deb ] || echo "$home/dist/target/$name.tar.gz"
+  if [ "$kind" != tar ]; then
+    quiet_maven -pl dist jdeb:jdeb@deb
+    # Whoever asked for no kind reads one line, the archive's.
+    if [ "$kind" = deb ]; then echo "$home/dist/target/$name.deb"; else say "for Debian and Ubuntu: $home/dist/target/$name.deb"; fi
+  fi
+  if [ -z "$kind" ]; then
+    make_repository
+    say "for programs of your own: $home/dist/target/maven"
+  fi
+}
+
+# What other projects depend on, as a Maven repository.
+make_repository() {
+  need_java jdk
+  need_maven
+  say "building what other projects depend on …"
+  quiet_maven -Dspotless.check.skip=true -Dmaven.test.skip=true -pl client,bulkload/core,bulkload/spark -am package
+  "$home/dist/src/maven/repository" "$home" "$(dirname "$(dirname "$java")")" "$home/dist/target/maven"
+}
+
+make_archive() {
+  local name=$1 stage=$home/dist/target/archive
+  rm -rf "$stage"
+  mkdir -p "$stage/$name/bin"
+  cp "$home/bin/sluice" "$stage/$name/bin"
+  cp -r "$home"/{config,docs,LICENSE,README.md,dist/target/lib} "$stage/$name"
+  [ ! -d "$home/plugins" ] || cp -r "$home/plugins" "$stage/$name"
+  find "$stage" -name "*-${name#sluice-}.jar" -exec "$home/dist/src/archive/repack" "${java%/bin/java}" {} +
+  tar --create --directory="$stage" --sort=name --owner=0 --group=0 --numeric-owner --mode='u=rwX,go=rX' --mtime='2026-01-01 00:00Z' \
+    "$name" | gzip -n >"$2"
+  rm -rf "$stage"
+}
+
+run_benchmark() {
+  build benchmarks
+  if [ "${1:-}" = build ]; then
+    build_spark_job "$*"
+    export SLUICE_TIGHT_HEAP="$tight_heap"
+  fi
+  run_java dev.sluice.benchmarks.Benchmarks "$@"
+}
+
+run_in_checkout() {
+  case "$command" in
+    test) run_tests "${@:2}" ;;
+    benchmark) run_benchmark "${@:2}" ;;
+    package) make_package "${@:2}" ;;
+    plugin) install_plugin "${@:2}" ;;
+    *)
+      build dist
+      run_java dev.sluice.dist.Sluice "$@"
+      ;;
+  esac
+}
