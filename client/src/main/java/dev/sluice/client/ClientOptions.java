@@ -1,6 +1,7 @@
 package dev.sluice.client;
 
 import dev.sluice.common.security.TlsSettings;
+import dev.sluice.common.time.Backoff;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,8 +133,7 @@ public record ClientOptions(
 
     /** The wait before the attempt that follows that many. */
     long backoffMs(int attemptsMade) {
-        int doublings = Math.min(attemptsMade - 1, 20);
-        return Math.min(backoffMaxMs, (long) backoffFirstMs << doublings);
+        return new Backoff(backoffFirstMs, backoffMaxMs).delayMs(attemptsMade);
     }
 
     private static void requirePositive(String name, int value) {

@@ -16,6 +16,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ import java.util.function.Function;
 /** Reads the manifests of a load on the threads of its store, which also look at what start requests name. */
 final class ManifestReader implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 6;
-    private static final long BACKOFF_MS = 100;
+    private static final Backoff BACKOFF = new Backoff(200, 6_400);
     /** Within what clients wait for the answer to a start. */
     private static final long ASK_LIMIT_MS = 10_000;
 
@@ -246,7 +247,7 @@ final class ManifestReader implements AutoCloseable {
                         throw new CompletionException(new SourceException(file, e.reason(), e.code(), e.remedy()));
                     }
                 }
-                long pauseMs = BACKOFF_MS << Math.min(attempt, ATTEMPTS_MAX);
+                long pauseMs = BACKOFF.delayMs(attempt);
                 stop.sleep(pauseMs);
                 waitedMs += pauseMs;
             }

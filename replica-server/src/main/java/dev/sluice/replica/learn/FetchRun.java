@@ -8,6 +8,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.wire.internal.LearnEndRequest;
 import dev.sluice.wire.internal.LearnFile;
 import dev.sluice.wire.internal.LearnFileReply;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class FetchRun {
     private static final int CHUNK_BYTES = 1 << 20;
     private static final int TRIES_MAX = 5;
+    private static final Backoff BACKOFF = new Backoff(100, 800);
     private static final int TIMEOUT_MS = 5_000;
     private static final String PART = ".part";
 
@@ -182,7 +184,7 @@ final class FetchRun {
                 throw new IOException(
                         wanted.getName() + " from " + primary + " at " + request.getOffset() + ": " + failure);
             }
-            fetch.timer.schedule(50L << failures, () -> fetch.disk.execute(() -> step(this::goOn)));
+            fetch.timer.schedule(BACKOFF.delayMs(failures), () -> fetch.disk.execute(() -> step(this::goOn)));
             return;
         }
         failures = 0;

@@ -24,6 +24,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class Work {
     private static final Logger LOG = LoggerFactory.getLogger(Work.class);
     private static final int MANIFEST_ATTEMPTS_MAX = 6;
-    private static final long BACKOFF_MS = 100;
+    private static final Backoff BACKOFF = new Backoff(200, 6_400);
 
     static final String BEFORE_STAGED = "load.before-staged";
     static final String STAGED = "load.staged";
@@ -239,7 +240,7 @@ final class Work {
                         attempt,
                         e.getMessage());
             }
-            long pauseMs = BACKOFF_MS << Math.min(attempt, MANIFEST_ATTEMPTS_MAX);
+            long pauseMs = BACKOFF.delayMs(attempt);
             stop.sleep(pauseMs);
             waitedMs += pauseMs;
         }

@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.internal.Beat;
@@ -57,14 +58,12 @@ public final class NodeStream implements AutoCloseable {
     /** The format version that has marks in logs. */
     private static final int EPOCHS_SINCE = 6;
 
-    private static final long RETRY_MS_MIN = 50;
-    private static final long RETRY_MS_MAX = 1_000;
+    private static final Backoff RETRY = new Backoff(50, 1_000);
     /** While the lease lasts there is a leader to be found before it ends. */
     private static final long RETRY_MS_MAX_LEASED = 200;
 
-    private static final long WELCOME_MS_MAX = 3_000;
     /** Whoever was silent is asked for so long first, then for twice as long each time: the next leader may be elsewhere. */
-    private static final long WELCOME_MS_AFTER_SILENCE = 300;
+    private static final Backoff WELCOME = new Backoff(300, 3_000);
 
     private static final long SILENCE_MS_MIN = 1_000;
     private static final int ANSWER_MS = 1_000;
@@ -100,10 +99,10 @@ public final class NodeStream implements AutoCloseable {
     /** Did not answer when it was asked last. Others may still take it for the leader, and it is asked in its turn. */
     private @Nullable HostPort silent;
 
-    private long welcomeMsMax = WELCOME_MS_MAX;
+    private long welcomeMsMax = WELCOME.maxMs();
     private int generation;
     private int nextMeta;
-    private long retryMs = RETRY_MS_MIN;
+    private long retryMs = RETRY.firstMs();
     private long term;
     private long leaseMs;
     private long beatIntervalMs;
@@ -237,7 +236,7 @@ public final class NodeStream implements AutoCloseable {
         loop.schedule(waitMs, () -> {
             if (mine == generation && !welcome) {
                 silent = target;
-                welcomeMsMax = Math.min(WELCOME_MS_MAX, waitMs * 2);
+                welcomeMsMax = WELCOME.nextMs(waitMs);
                 retry(target + " sends no welcome within " + waitMs + " ms");
             }
         });
@@ -271,15 +270,16 @@ public final class NodeStream implements AutoCloseable {
         if (closed) {
             return;
         }
-        if (retryMs >= RETRY_MS_MAX && !refusedBefore) {
+        if (retryMs >= RETRY.maxMs() && !refusedBefore) {
             refusedBefore = true;
             LOG.warn("No meta leader among {} yet, trying on: {}", metas, why);
         } else {
             LOG.debug("Node stream: {}", why);
         }
-        long delayMs =
-                hint != null ? RETRY_MS_MIN : Math.min(retryMs, lease.isValid() ? RETRY_MS_MAX_LEASED : RETRY_MS_MAX);
-        retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
+        long delayMs = hint != null
+                ? RETRY.firstMs()
+                : Math.min(retryMs, lease.isValid() ? RETRY_MS_MAX_LEASED : RETRY.maxMs());
+        retryMs = RETRY.nextMs(retryMs);
         loop.schedule(delayMs, this::connect);
     }
 
@@ -305,7 +305,7 @@ public final class NodeStream implements AutoCloseable {
             }
             if (error == ErrorCode.ERR_CLUSTER_NOT_FOUND || error == ErrorCode.ERR_INVALID_VERSION) {
                 LOG.error("{} refuses this node: {}", from, answer.getHint());
-                retryMs = RETRY_MS_MAX;
+                retryMs = RETRY.maxMs();
             }
             if (error == ErrorCode.ERR_SERVICE_NOT_ACTIVE
                     && Objects.requireNonNullElse(answer.getClusterId(), "").isEmpty()) {
@@ -323,7 +323,7 @@ public final class NodeStream implements AutoCloseable {
             identity.adopt(answer.getClusterId());
         } catch (IOException e) {
             LOG.error("{}: its cluster is not ours", from, e);
-            retryMs = RETRY_MS_MAX;
+            retryMs = RETRY.maxMs();
             retry(e.getMessage() == null ? "" : e.getMessage());
             return;
         }
@@ -341,8 +341,8 @@ public final class NodeStream implements AutoCloseable {
         leaderTakesFarewell = answer.isTakesFarewell();
         hint = from;
         silent = null;
-        welcomeMsMax = WELCOME_MS_MAX;
-        retryMs = RETRY_MS_MIN;
+        welcomeMsMax = WELCOME.maxMs();
+        retryMs = RETRY.firstMs();
         refusedBefore = false;
         beat(generation);
         learnMetas(from);
@@ -359,7 +359,7 @@ public final class NodeStream implements AutoCloseable {
             silent = hint;
             hint = null;
             nextMeta = metas.indexOf(silent) + 1;
-            welcomeMsMax = WELCOME_MS_AFTER_SILENCE;
+            welcomeMsMax = WELCOME.firstMs();
             retry("the leader answers no beats");
             return;
         }

@@ -1,5 +1,6 @@
 package dev.sluice.replica.storage;
 
+import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * waits for {@link #resume}.
  */
 public final class Applier {
-    private static final long RETRY_MS_MAX = 256;
+    private static final Backoff BACKOFF = new Backoff(1, 256);
     /** A publish needs more than the engine's disk: files that are gone do not come back. */
     private static final int PUBLISH_FAILURES_MAX = 5;
     /** Longer waits than this are worth telling clients of. */
@@ -41,7 +42,7 @@ public final class Applier {
     /** Since when the first in the queue waits for the engine; negative if it does not. */
     private long busySinceMs = -1;
 
-    private long retryMs = 1;
+    private long retryMs = BACKOFF.firstMs();
     private EventLoop.@Nullable Timer retry;
     private int publishFailures;
     private volatile boolean behind;
@@ -225,13 +226,13 @@ public final class Applier {
             retry = null;
             goOn();
         });
-        retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+        retryMs = BACKOFF.nextMs(retryMs);
     }
 
     private void wasApplied() {
         if (busySinceMs >= 0) {
             busySinceMs = -1;
-            retryMs = 1;
+            retryMs = BACKOFF.firstMs();
             behind = false;
         }
     }

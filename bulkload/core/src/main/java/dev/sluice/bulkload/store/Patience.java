@@ -2,6 +2,7 @@ package dev.sluice.bulkload.store;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.time.Backoff;
 import java.io.IOException;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
@@ -18,8 +19,7 @@ public final class Patience {
     public static final long MS_DEFAULT = 180_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Patience.class);
-    private static final long FIRST_PAUSE_MS = 250;
-    private static final long PAUSE_MS_MAX = 15_000;
+    private static final Backoff BACKOFF = new Backoff(250, 15_000);
 
     private final long msMax;
     private final Pause pause;
@@ -71,7 +71,7 @@ public final class Patience {
     /** Does it, and does it again while it fails with {@link BlockStoreException.Kind#TRANSIENT}. */
     public <T> T call(Call<T> call) throws IOException {
         long waitedMs = 0;
-        long pauseMs = FIRST_PAUSE_MS;
+        long pauseMs = BACKOFF.firstMs();
         while (true) {
             try {
                 T answer = call.run();
@@ -92,7 +92,7 @@ public final class Patience {
                 }
                 waitOrThrow(pauseMs, e);
                 waitedMs += pauseMs;
-                pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+                pauseMs = BACKOFF.nextMs(pauseMs);
             }
         }
     }

@@ -1,5 +1,7 @@
 package dev.sluice.bulkload.transfer;
 
+import dev.sluice.common.time.Backoff;
+
 /**
  * Limits of downloads.
  *
@@ -60,8 +62,7 @@ public record DownloadOptions(
 
     /** Wait before the next attempt, after that many failed ones. */
     long backoffMs(int failures) {
-        int doublings = Math.min(failures - 1, 30);
-        return Math.min(backoffMsMax, backoffMs << doublings);
+        return new Backoff(backoffMs, backoffMsMax).delayMs(failures);
     }
 
     /** All waits before that many failed attempts were made. */

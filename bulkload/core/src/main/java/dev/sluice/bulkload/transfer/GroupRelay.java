@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,8 +25,7 @@ public final class GroupRelay implements Relay {
     /** So long a member may stand still, and the place in the relay be unknown, before the store is asked. */
     public static final long PATIENCE_MS = 2_000;
 
-    private static final long NAP_MS_MIN = 1;
-    private static final long NAP_MS_MAX = 16;
+    private static final Backoff POLL_BACKOFF = new Backoff(1, 16);
     private static final Logger LOG = LoggerFactory.getLogger(GroupRelay.class);
 
     private final Supplier<RelayPlace> place;
@@ -67,7 +67,7 @@ public final class GroupRelay implements Relay {
         RelayPlace before = RelayPlace.STORE;
         long movedAtMs = clock.nowMs();
         long bytesMoved = -1;
-        long napMs = NAP_MS_MIN;
+        long napMs = POLL_BACKOFF.firstMs();
         while (true) {
             stop.throwIfStopped();
             RelayPlace now = place.get();
@@ -101,7 +101,7 @@ public final class GroupRelay implements Relay {
                 return Optional.empty();
             }
             stop.sleep(napMs);
-            napMs = Math.min(NAP_MS_MAX, 2 * napMs);
+            napMs = POLL_BACKOFF.nextMs(napMs);
         }
     }
 }

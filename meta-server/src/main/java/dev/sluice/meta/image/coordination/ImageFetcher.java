@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.image.ImageStore.Incoming;
@@ -41,7 +42,7 @@ public final class ImageFetcher {
     private final Supplier<? extends Collection<HostPort>> others;
     private final ImageStore images;
     private final Executor disk;
-    private final long firstPauseMs;
+    private final Backoff backoff;
     private boolean planned;
     private long pauseMs;
 
@@ -64,7 +65,7 @@ public final class ImageFetcher {
         this.others = others;
         this.images = images;
         this.disk = disk;
-        this.firstPauseMs = firstPauseMs;
+        this.backoff = new Backoff(firstPauseMs, PAUSE_MS_MAX);
         this.pauseMs = firstPauseMs;
     }
 
@@ -175,7 +176,7 @@ public final class ImageFetcher {
         /** Looks again in any case: there may be a newer image by now. */
         private void ended(String failure) {
             planned = false;
-            pauseMs = failure.isEmpty() ? firstPauseMs : Math.min(PAUSE_MS_MAX, 2 * pauseMs);
+            pauseMs = failure.isEmpty() ? backoff.firstMs() : backoff.nextMs(pauseMs);
             fetchLater(then);
         }
     }

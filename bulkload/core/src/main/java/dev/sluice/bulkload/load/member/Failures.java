@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.load.member;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.Backoff;
 import dev.sluice.wire.internal.MemberPhase;
 
 /** How often a load has failed on a replica without getting on, and how long that replica waits before it tries again. */
@@ -8,8 +9,7 @@ public record Failures(long loadId, int count) {
     /** It got on. */
     public static final Failures NONE = new Failures(0, 0);
 
-    private static final long FIRST_MS = 3_000;
-    private static final long LAST_MS = 60_000;
+    private static final Backoff BACKOFF = new Backoff(3_000, 60_000);
     /** What fails so often is not over in a moment. */
     private static final int SOON = 3;
 
@@ -30,10 +30,9 @@ public record Failures(long loadId, int count) {
      */
     long pauseMs(AtRest.Failed failed) {
         if (failed.error().code() == ErrorCode.ERR_DISK_INSUFFICIENT) {
-            return FIRST_MS;
+            return BACKOFF.firstMs();
         }
-        int grown = Math.max(0, count - SOON);
-        return Math.min(LAST_MS, FIRST_MS << Math.min(grown, 10));
+        return BACKOFF.delayMs(count - SOON + 1);
     }
 
     /** For whoever asks why the load is not further; empty as long as it may pass. */
