@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Time, the process that runs, what has happened, and the first thing that went wrong. */
 final class World {
     private static final boolean PRINTS_TRACE = Boolean.getBoolean("sluice.trace");
+    private static final int PENDING_TASKS_MAX = 20_000;
 
     private final VirtualTime time = new VirtualTime();
     private final Map<String, Long> counts = new TreeMap<>();
@@ -78,6 +79,9 @@ final class World {
     void runUntil(long atMs) {
         while (failure == null && time.nextAtMs() <= atMs) {
             time.step();
+            if (time.pending() > PENDING_TASKS_MAX) {
+                failed(new AssertionError("more than " + PENDING_TASKS_MAX + " tasks are scheduled: timers multiply"));
+            }
         }
         throwIfFailed();
     }

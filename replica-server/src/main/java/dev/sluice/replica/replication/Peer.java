@@ -28,6 +28,7 @@ final class Peer {
     private long commitSent = -1;
     private long commitAcked = -1;
     private long notBeforeMs;
+    private long wakeAtMs = -1;
     private long waitingSinceMs = -1;
     private long lastSentMs;
     private boolean readingLog;
@@ -215,9 +216,16 @@ final class Peer {
         return true;
     }
 
-    /** When a message that waits out an error may go; negative if none does. */
-    long retryInMs(long nowMs) {
-        return notBeforeMs > nowMs ? notBeforeMs - nowMs : -1;
+    /**
+     * Asks for a tick at the end of the pause after an error, once per pause. Every tick comes here again, so with two paused
+     * peers repeated requests would multiply.
+     */
+    List<Effect> wakeForRetry(long nowMs) {
+        if (notBeforeMs <= nowMs || notBeforeMs == wakeAtMs) {
+            return List.of();
+        }
+        wakeAtMs = notBeforeMs;
+        return List.of(new Effect.Wake(notBeforeMs - nowMs));
     }
 
     boolean knowsCommitted(long committed) {

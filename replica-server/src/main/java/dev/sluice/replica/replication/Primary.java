@@ -321,10 +321,7 @@ final class Primary implements Role, Peer.Sender {
         for (Peer peer : peers.all()) {
             effects.addAll(peer.send(this, nowMs));
             allKnow &= peer.knowsCommitted(history.committed());
-            long retryInMs = peer.retryInMs(nowMs);
-            if (retryInMs > 0) {
-                effects.add(new Effect.Wake(retryInMs));
-            }
+            effects.addAll(peer.wakeForRetry(nowMs));
         }
         if (!handedOver
                 && configuration.handOver()

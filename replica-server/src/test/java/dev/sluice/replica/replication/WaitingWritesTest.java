@@ -54,6 +54,17 @@ class WaitingWritesTest {
         assertThat(refusedOf(3)).isEmpty();
     }
 
+    @Test
+    void thePauseAfterALostPrepareAsksForOneTick() {
+        Step begun = role.onDirective(new Configuration(new Ballot(5), SELF, List.of(MEMBER), List.of(), 1), 0);
+        role = begun.next();
+        PrepareAnswer lost = PrepareAnswer.lost(sent(begun).messageId());
+
+        assertThat(role.onPrepareAnswer(MEMBER, lost, 10).effects()).containsExactly(new Effect.Wake(50));
+        assertThat(role.onTick(20).effects()).isEmpty();
+        assertThat(role.onTick(60).effects()).hasExactlyElementsOfTypes(Effect.Send.class);
+    }
+
     private static Prepare sent(Step step) {
         return step.effects().stream()
                 .filter(effect -> effect instanceof Effect.Send)

@@ -74,6 +74,11 @@ public final class VirtualTime implements EventLoop {
         nowMs = Math.max(nowMs, end);
     }
 
+    /** How many tasks are scheduled, including cancelled ones that are not due yet. */
+    public int pending() {
+        return queue.size() + dueAtOnce.size();
+    }
+
     /** When the next task is due; {@link Long#MAX_VALUE} if there is none. */
     public long nextAtMs() {
         Entry next = findNext();
