@@ -35,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.zip.CRC32C;
 
 /** File sets in a store, in the engine twin's format, and what is in them. */
 final class FileSets {
@@ -177,6 +178,11 @@ final class FileSets {
             file.read(content, 0);
             content.flip();
         }
+        int end = content.limit() - Integer.BYTES;
+        if (end < 0 || content.getInt(end) != checksum(content.array(), end)) {
+            throw new IOException(path + ": block checksum mismatch");
+        }
+        content.limit(end);
         List<RowChange> rows = new ArrayList<>();
         while (content.hasRemaining()) {
             byte[] key = new byte[content.getInt()];
@@ -207,12 +213,19 @@ final class FileSets {
         int size = rows.stream()
                 .mapToInt(row -> 8 + row.key().length + Objects.requireNonNull(row.value()).length)
                 .sum();
-        ByteBuffer content = ByteBuffer.allocate(size);
+        ByteBuffer content = ByteBuffer.allocate(size + Integer.BYTES);
         for (RowChange row : rows) {
             byte[] value = Objects.requireNonNull(row.value());
             content.putInt(row.key().length).put(row.key()).putInt(value.length).put(value);
         }
-        return content.array();
+        return content.putInt(checksum(content.array(), size)).array();
+    }
+
+    /** Stands for the block checksums of an SST file. */
+    private static int checksum(byte[] content, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(content, 0, length);
+        return (int) crc.getValue();
     }
 
     static String md5(byte[] content) {

@@ -43,7 +43,10 @@ final class StorageFaults {
         ENGINE("/engine/state"),
         REPLICA_IDENTITY("/replica\\.json"),
         NODE_IDENTITY("/node\\.json"),
-        UPKEEP("/upkeep\\.json");
+        UPKEEP("/upkeep\\.json"),
+        SCRUB_PROGRESS("/scrub\\.json"),
+        STAGED_FILE("/load/\\d+/.+"),
+        STAGED_MARK("/load/\\d+\\.staged");
 
         private final String pattern;
 
@@ -116,7 +119,7 @@ final class StorageFaults {
 
     private void damage(SimulatedNode node) throws IOException {
         FileSystem disk = node.machine().disk();
-        switch (chance.nextInt(10)) {
+        switch (chance.nextInt(13)) {
             case 0 -> {
                 tell(node, "empty disk", DATA);
                 node.loseDisk();
@@ -132,6 +135,7 @@ final class StorageFaults {
                 }
             }
             case 3, 4, 5 -> damageFiles(node, FileKind.LOG_SEGMENT);
+            case 6, 7, 8 -> damageFiles(node, chance.oneIn(4) ? FileKind.STAGED_MARK : FileKind.STAGED_FILE);
             default -> damageFiles(node, FileKind.values()[chance.nextInt(FileKind.values().length)]);
         }
     }
