@@ -49,6 +49,7 @@ import dev.sluice.meta.load.LoadFaults;
 import dev.sluice.meta.load.LoadHandlers;
 import dev.sluice.meta.load.LoadOptions;
 import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.AwaitedNodes;
 import dev.sluice.meta.node.BalanceOptions;
 import dev.sluice.meta.node.ForgetCommand;
@@ -73,7 +74,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -116,7 +116,7 @@ public record MetaWiring(
      *
      * @param servers of the group as it is now, this one among them; from any thread
      * @param leader not started yet; started by the caller once everything listens
-     * @param storeThreads run what waits for the block store of that name
+     * @param storeThreads run what waits for a block store
      * @param rpc asks the other servers of the group
      * @param commands the server's remote commands; those of loads are added
      * @param commandExecutor runs remote commands
@@ -131,7 +131,7 @@ public record MetaWiring(
             EventLoop loop,
             MetaLeader leader,
             BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
+            StoreExecutors storeThreads,
             RpcClient rpc,
             RemoteCommands commands,
             Executor commandExecutor,
@@ -205,8 +205,7 @@ public record MetaWiring(
         owner.addListener(epochDriver);
         owner.addListener(new ScheduleDriver(owner, loop));
         // Verifying a checkpoint reads all of it, and must not occupy the threads that loads and restores need.
-        Function<String, Executor> retentionThreads =
-                store -> world.storeThreads().apply(store + "/retention");
+        StoreExecutors retentionThreads = (store, of) -> world.storeThreads().of(store + "/retention", of);
         RetentionDriver retention = new RetentionDriver(owner, loop, world.stores(), retentionThreads);
         owner.addListener(retention);
         CheckpointAges ages = new CheckpointAges(owner, loop);

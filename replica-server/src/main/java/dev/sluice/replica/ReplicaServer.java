@@ -168,8 +168,7 @@ public final class ReplicaServer implements AutoCloseable {
                 "replica-learn-" + address.port(), config.get(ReplicaOptions.LEARN_CONCURRENT_MAX), Integer.MAX_VALUE));
         Pool reads = closing(
                 new Pool("replica-read-" + address.port(), config.get(ReplicaOptions.READ_THREADS), READS_WAITING_MAX));
-        ExecutorService saving = Executors.newFixedThreadPool(
-                config.get(ReplicaOptions.SAVES_MAX), new LoadThreads("replica-save-" + address.port() + "-"));
+        ExecutorService saving = Executors.newCachedThreadPool(new LoadThreads("replica-save-" + address.port() + "-"));
         opened.push(saving::shutdownNow);
         List<ThreadEventLoop> loops = new ArrayList<>();
         for (int i = 0; i < config.get(ReplicaOptions.LOOPS); i++) {
@@ -194,7 +193,8 @@ public final class ReplicaServer implements AutoCloseable {
                         directory -> SegmentedMutationLog.open(
                                 files, directory, LogOptions.DEFAULT, diskThreads.logs(directory)),
                         loads,
-                        NodeCheckpoints.uploading(stores, throttle.budget(), clock, saving),
+                        NodeCheckpoints.uploading(
+                                stores, throttle.budget(), clock, config.get(ReplicaOptions.SAVES_MAX), saving),
                         throttle,
                         diskThreads::maintenance,
                         compacting,

@@ -125,7 +125,7 @@ final class ImaginaryCluster implements StateListener {
                         leader,
                         new BlockStores(List.of())
                                 .with(STORE, new ImaginaryStore(set, 1, partitions, filesPerPartition)),
-                        store -> busy,
+                        (store, owner) -> busy,
                         network.client(META, busy, null),
                         new RemoteCommands(ServerInfo.startedAt(0)),
                         busy,

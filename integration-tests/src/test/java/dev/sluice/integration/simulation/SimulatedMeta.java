@@ -76,7 +76,7 @@ final class SimulatedMeta {
                             loop,
                             owner,
                             cluster.stores(),
-                            store -> process.pool(chance, 10),
+                            (store, of) -> process.pool(chance, 10),
                             cluster.network().client(address, process, null),
                             new RemoteCommands(ServerInfo.startedAt(process.wallMs())),
                             process,

@@ -1,6 +1,7 @@
 package dev.sluice.integration.simulation;
 
 import dev.sluice.bulkload.transfer.DownloadOptions;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.RemoteCommands;
@@ -10,6 +11,7 @@ import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaWiring;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
@@ -171,6 +173,7 @@ final class SimulatedNode {
                                 cluster.stores(),
                                 throttle.budget(),
                                 process,
+                                new TransferSlots(ReplicaOptions.SAVES_MAX.defaultValue(), throttle.budget(), process),
                                 process.pool(chance, 100),
                                 (store, location, parent, index, directory, stop) -> cluster.fileSets()
                                         .sink(location, parent, index, machine + "-" + process.wallMs())),

@@ -19,6 +19,7 @@ import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.ReportListener;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
@@ -36,8 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +59,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private final MetaLeader leader;
     private final EventLoop loop;
     private final BlockStores stores;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
     private final Nodes nodes;
     private final Map<Integer, Running> running = new HashMap<>();
     private final StopSignal closing = new StopSignal();
@@ -85,14 +84,10 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     /**
      * A driver of the saves of the group that this server leads.
      *
-     * @param storeThreads run what waits for the store of that name
+     * @param storeThreads run what waits for a store
      */
     public CheckpointDriver(
-            MetaLeader leader,
-            EventLoop loop,
-            BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
-            Nodes nodes) {
+            MetaLeader leader, EventLoop loop, BlockStores stores, StoreExecutors storeThreads, Nodes nodes) {
         this.leader = leader;
         this.loop = loop;
         this.stores = stores;
@@ -282,22 +277,27 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                 .withSavedApp(new SavedApp(save.epoch(), app.maxReplicaCount(), app.envs()));
         long parentEpoch = CheckpointParents.checkpointOf(leader.state(), save);
         String clusterId = leader.state().clusterId();
-        storeThreads.apply(save.provider()).execute(() -> {
-            try {
-                List<Manifest> manifests = set(save, clusterId, known.stop).complete(info, digests, parentEpoch);
-                long rows = manifests.stream()
-                        .mapToLong(manifest -> manifest.rows().orElse(0))
-                        .sum();
-                long bytes = manifests.stream().mapToLong(Manifest::totalBytes).sum();
-                loop.execute(() -> end(known, "", rows, bytes));
-            } catch (IOException | SourceException | RuntimeException e) {
-                LOG.warn("app {}: checkpoint {} could not be completed", save.appId(), save.epoch(), e);
-                loop.execute(() -> end(known, "it could not be completed: " + e.getMessage(), 0, 0));
-            } catch (Error e) {
-                loop.execute(() -> end(known, "it could not be completed: " + e, 0, 0));
-                throw e;
-            }
-        });
+        storeThreads
+                .of(save.provider(), StoreExecutors.owner(save.root(), save.appName()))
+                .execute(() -> {
+                    try {
+                        List<Manifest> manifests =
+                                set(save, clusterId, known.stop).complete(info, digests, parentEpoch);
+                        long rows = manifests.stream()
+                                .mapToLong(manifest -> manifest.rows().orElse(0))
+                                .sum();
+                        long bytes = manifests.stream()
+                                .mapToLong(Manifest::totalBytes)
+                                .sum();
+                        loop.execute(() -> end(known, "", rows, bytes));
+                    } catch (IOException | SourceException | RuntimeException e) {
+                        LOG.warn("app {}: checkpoint {} could not be completed", save.appId(), save.epoch(), e);
+                        loop.execute(() -> end(known, "it could not be completed: " + e.getMessage(), 0, 0));
+                    } catch (Error e) {
+                        loop.execute(() -> end(known, "it could not be completed: " + e, 0, 0));
+                        throw e;
+                    }
+                });
     }
 
     private UploadedSet set(CheckpointRun save, String clusterId, StopSignal stop) throws SourceException {
@@ -350,17 +350,19 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     /** Deletes what nobody needs, once the end is recorded. */
     private void tidy(CheckpointRun save, Tidying tidying) {
         String clusterId = leader.state().clusterId();
-        storeThreads.apply(save.provider()).execute(() -> {
-            try {
-                tidying.tidy(set(save, clusterId, closing));
-            } catch (IOException | SourceException | RuntimeException e) {
-                LOG.warn(
-                        "app {}: needless files of checkpoint {} could not all be deleted: {}",
-                        save.appId(),
-                        save.epoch(),
-                        e.getMessage());
-            }
-        });
+        storeThreads
+                .of(save.provider(), StoreExecutors.owner(save.root(), save.appName()))
+                .execute(() -> {
+                    try {
+                        tidying.tidy(set(save, clusterId, closing));
+                    } catch (IOException | SourceException | RuntimeException e) {
+                        LOG.warn(
+                                "app {}: needless files of checkpoint {} could not all be deleted: {}",
+                                save.appId(),
+                                save.epoch(),
+                                e.getMessage());
+                    }
+                });
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRecord;
 import dev.sluice.meta.state.CheckpointRecord.SavePaused;
@@ -30,8 +31,6 @@ import dev.sluice.wire.admin.StartBackupAppResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Answers what clients want of checkpoints: start, query, pause, cancel. In the words of Pegasus' backups, as far as it has them. */
@@ -40,15 +39,12 @@ public final class CheckpointHandlers {
 
     private final MetaLeader leader;
     private final BlockStores stores;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
     private final CheckpointDriver driver;
 
-    /** @param storeThreads run what waits for the store of that name */
+    /** @param storeThreads run what waits for a store */
     public CheckpointHandlers(
-            MetaLeader leader,
-            BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
-            CheckpointDriver driver) {
+            MetaLeader leader, BlockStores stores, StoreExecutors storeThreads, CheckpointDriver driver) {
         this.leader = leader;
         this.stores = stores;
         this.storeThreads = storeThreads;
@@ -93,7 +89,13 @@ public final class CheckpointHandlers {
 
     private CompletableFuture<StartBackupAppResponse> start(StartBackupAppRequest request) {
         return StoreQuestion.ask(
-                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderType()),
+                StoreQuestion.threads(
+                        stores,
+                        storeThreads,
+                        request.getPlace(),
+                        request.getProviderType(),
+                        request.getBackupPath(),
+                        ""),
                 () -> {
                     Place place = place(stores, request.getPlace(), request.getProviderType(), request.getBackupPath());
                     return new Target(place, stores.require(place.provider()));

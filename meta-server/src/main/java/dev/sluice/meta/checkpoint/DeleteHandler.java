@@ -5,6 +5,7 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
@@ -14,18 +15,15 @@ import dev.sluice.wire.admin.DeleteBackupRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /** Gives up a checkpoint that an operator does not want any more, unless it is needed. {@link RetentionDriver} deletes it. */
 public final class DeleteHandler {
     private final MetaLeader leader;
     private final RetentionDriver retention;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for the store of that name */
-    public DeleteHandler(
-            MetaLeader leader, RetentionDriver retention, Function<String, ? extends Executor> storeThreads) {
+    /** @param storeThreads run what waits for a store */
+    public DeleteHandler(MetaLeader leader, RetentionDriver retention, StoreExecutors storeThreads) {
         this.leader = leader;
         this.retention = retention;
         this.storeThreads = storeThreads;
@@ -49,7 +47,7 @@ public final class DeleteHandler {
             return CompletableFuture.completedFuture(isNewest(request));
         }
         return StoreQuestion.ask(
-                storeThreads.apply(newer.get(0).provider()),
+                storeThreads.of(newer.get(0).provider(), "requests for app " + appId),
                 () -> retention.firstIntact(newer),
                 whole -> whole == 0
                         ? CompletableFuture.completedFuture(isNewest(request))

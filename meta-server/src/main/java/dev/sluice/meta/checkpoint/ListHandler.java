@@ -16,6 +16,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.MetaState;
@@ -31,8 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /** Answers which checkpoints there are: what the stores have, and not what the cluster remembers. */
 public final class ListHandler {
@@ -43,15 +42,15 @@ public final class ListHandler {
     private final Clock clock;
     private final BlockStores stores;
     private final RetentionDriver retention;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for the store of that name */
+    /** @param storeThreads run what waits for a store */
     public ListHandler(
             MetaLeader leader,
             Clock clock,
             BlockStores stores,
             RetentionDriver retention,
-            Function<String, ? extends Executor> storeThreads) {
+            StoreExecutors storeThreads) {
         this.leader = leader;
         this.clock = clock;
         this.stores = stores;
@@ -93,7 +92,9 @@ public final class ListHandler {
                         stores,
                         storeThreads,
                         request.getPlace(),
-                        known.isEmpty() ? null : known.get(0).place.provider()),
+                        known.isEmpty() ? null : known.get(0).place.provider(),
+                        known.isEmpty() ? null : known.get(0).place.path(),
+                        name),
                 () -> page(
                         state,
                         request.getPlace().isEmpty()

@@ -4,28 +4,26 @@ import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.wire.admin.AddBackupPolicyRequest;
 import dev.sluice.wire.admin.BackupChangeResponse;
 import java.time.ZoneId;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /** Answers what clients want of Pegasus' backup policies. */
 public final class PolicyHandlers {
     private final MetaLeader leader;
     private final BlockStores stores;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
     private final ZoneId zone;
 
     /**
      * Handlers of a server.
      *
-     * @param storeThreads run what waits for the store of that name
+     * @param storeThreads run what waits for a store
      * @param zone of the times in policies, which name none
      */
-    public PolicyHandlers(
-            MetaLeader leader, BlockStores stores, Function<String, ? extends Executor> storeThreads, ZoneId zone) {
+    public PolicyHandlers(MetaLeader leader, BlockStores stores, StoreExecutors storeThreads, ZoneId zone) {
         this.leader = leader;
         this.stores = stores;
         this.storeThreads = storeThreads;
@@ -45,7 +43,8 @@ public final class PolicyHandlers {
     /** The checkpoints of a policy lie in the directory of its name. */
     private CompletableFuture<BackupChangeResponse> add(AddBackupPolicyRequest request) {
         return StoreQuestion.ask(
-                storeThreads.apply(StoreQuestion.threadsOf(stores, request.getProviderType())),
+                StoreQuestion.threads(
+                        stores, storeThreads, null, request.getProviderType(), "/" + request.getPolicyName(), ""),
                 () -> ScheduleHandlers.directory(
                         stores,
                         CheckpointHandlers.place(

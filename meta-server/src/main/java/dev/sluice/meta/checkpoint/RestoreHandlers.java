@@ -23,6 +23,7 @@ import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.LoadOptions;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.LoadRecord.LoadStarted;
@@ -43,7 +44,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -58,7 +58,7 @@ public final class RestoreHandlers {
 
     private final MetaLeader leader;
     private final BlockStores stores;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
     private final LoadOptions loadOptions;
     private final Function<CreateAppRequest, Command<CreateAppResponse>> creation;
     private final Function<AppLoad, List<Integer>> progress;
@@ -66,14 +66,14 @@ public final class RestoreHandlers {
     /**
      * Handlers of a server.
      *
-     * @param storeThreads run what waits for the store of that name
+     * @param storeThreads run what waits for a store
      * @param creation decides on new apps
      * @param progress of a load that is under way, by partition, in percent
      */
     public RestoreHandlers(
             MetaLeader leader,
             BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
+            StoreExecutors storeThreads,
             LoadOptions loadOptions,
             Function<CreateAppRequest, Command<CreateAppResponse>> creation,
             Function<AppLoad, List<Integer>> progress) {
@@ -118,7 +118,13 @@ public final class RestoreHandlers {
 
     private CompletableFuture<CreateAppResponse> start(StartRestoreRequest request) {
         return StoreQuestion.ask(
-                StoreQuestion.threads(stores, storeThreads, request.getPlace(), request.getProviderName()),
+                StoreQuestion.threads(
+                        stores,
+                        storeThreads,
+                        request.getPlace(),
+                        request.getProviderName(),
+                        request.getRestorePath(),
+                        request.getNewAppName()),
                 () -> find(request),
                 found -> leader.submit((state, wallMs) -> decide(state, wallMs, request, found)),
                 RestoreHandlers::refused);

@@ -10,6 +10,7 @@ import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.CheckpointRecord.SavesDeleted;
@@ -22,8 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +38,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
 
     private final MetaLeader leader;
     private final EventLoop loop;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
     private final StopSignal closing = new StopSignal();
     private final MadeCheckpoints files;
     private final TransferThrottle throttle;
@@ -53,9 +52,8 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     /** 0: this server does not lead. */
     private long leadingTerm;
 
-    /** @param storeThreads run what waits for the store of that name */
-    public RetentionDriver(
-            MetaLeader leader, EventLoop loop, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+    /** @param storeThreads run what waits for a store */
+    public RetentionDriver(MetaLeader leader, EventLoop loop, BlockStores stores, StoreExecutors storeThreads) {
         this.leader = leader;
         this.loop = loop;
         this.storeThreads = storeThreads;
@@ -155,7 +153,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private void work(int appId, long epoch, String provider, Work work) {
         restsUntilMs.put(appId, Long.MAX_VALUE);
         long term = leadingTerm;
-        storeThreads.apply(provider).execute(() -> {
+        storeThreads.of(provider, "app " + appId).execute(() -> {
             long restMs = RETRY_MS;
             try {
                 work.run();

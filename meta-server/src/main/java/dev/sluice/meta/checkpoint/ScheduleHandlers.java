@@ -12,6 +12,7 @@ import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.CheckpointRecord;
@@ -26,17 +27,15 @@ import dev.sluice.wire.admin.RemoveBackupScheduleRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /** Answers what clients want of the schedules of checkpoints: set, change, show, remove. */
 public final class ScheduleHandlers {
     private final MetaLeader leader;
     private final BlockStores stores;
-    private final Function<String, ? extends Executor> storeThreads;
+    private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for the store of that name */
-    public ScheduleHandlers(MetaLeader leader, BlockStores stores, Function<String, ? extends Executor> storeThreads) {
+    /** @param storeThreads run what waits for a store */
+    public ScheduleHandlers(MetaLeader leader, BlockStores stores, StoreExecutors storeThreads) {
         this.leader = leader;
         this.stores = stores;
         this.storeThreads = storeThreads;
@@ -61,7 +60,7 @@ public final class ScheduleHandlers {
             return leader.submit(decide(wanted, Optional.empty()));
         }
         return StoreQuestion.ask(
-                StoreQuestion.threads(stores, storeThreads, wanted.getPlace(), null),
+                StoreQuestion.threads(stores, storeThreads, wanted.getPlace(), null, null, ""),
                 () -> directory(stores, CheckpointHandlers.place(stores, wanted.getPlace(), null, null)),
                 directory -> leader.submit(decide(wanted, Optional.of(directory))),
                 CheckpointHandlers::changed);

@@ -4,6 +4,8 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.meta.load.StoreExecutors;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -12,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** For handlers that ask a store first. */
 final class StoreQuestion {
+    /** For names that clients make up, and places whose store is not known yet. */
+    private static final String UNKNOWN_STORE = "unknown";
+
     private StoreQuestion() {}
 
     /** What a store is asked; may take long. */
@@ -19,32 +24,36 @@ final class StoreQuestion {
         T ask() throws SourceException, BlockStoreException;
     }
 
-    /** Whose threads ask: names that clients make up, and places whose store is not known yet, share theirs. */
-    static String threadsOf(BlockStores stores, @Nullable String provider) {
-        return provider != null && stores.names().contains(provider) ? provider : "unknown";
-    }
-
     /**
-     * The threads of the store that a request names, by a place or else by its section. Shared threads only find out whose place it is,
-     * which touches no file: so a mount that hangs keeps none of them.
+     * The threads for the directory that a request names, by a place or else by a section and a path.
+     *
+     * @param appName empty if only the directory itself is read
      */
     static Executor threads(
             BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
+            StoreExecutors storeThreads,
             @Nullable String place,
-            @Nullable String provider) {
+            @Nullable String provider,
+            @Nullable String path,
+            @Nullable String appName) {
+        // Requests do not share the threads of running loads and checkpoints.
+        String app = Objects.requireNonNullElse(appName, "");
         if (place == null || place.isEmpty()) {
-            return storeThreads.apply(threadsOf(stores, provider));
+            String store = provider != null && stores.names().contains(provider) ? provider : UNKNOWN_STORE;
+            return storeThreads.of(
+                    store, "requests for " + StoreExecutors.owner(Objects.requireNonNullElse(path, "/"), app));
         }
-        return question -> storeThreads.apply(threadsOf(stores, null)).execute(() -> {
-            String found;
+        // Finding the store of a place touches no file, but may have to open the store.
+        return question -> storeThreads.of(UNKNOWN_STORE, place).execute(() -> {
+            BlockStores.Place found;
             try {
-                found = stores.find(place).provider();
+                found = stores.find(place);
             } catch (SourceException | RuntimeException e) {
                 question.run(); // it looks for the place too, and tells its client why there is none
                 return;
             }
-            storeThreads.apply(found).execute(question);
+            threads(stores, storeThreads, null, found.provider(), found.path(), app)
+                    .execute(question);
         });
     }
 

@@ -26,8 +26,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -57,14 +55,14 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     /**
      * A driver of the loads of the group that this server leads.
      *
-     * @param storeThreads run what waits for the store of that name, see {@link StoreThreads}
+     * @param storeThreads run what waits for a store, see {@link StoreThreads}
      * @param faults can hold the steps of loads, or end the process there
      */
     public LoadDriver(
             MetaLeader leader,
             EventLoop loop,
             BlockStores stores,
-            Function<String, ? extends Executor> storeThreads,
+            StoreExecutors storeThreads,
             Nodes nodes,
             LoadFaults faults,
             LoadOptions options) {

@@ -103,8 +103,11 @@ public final class LoadHandlers {
         if (check.isRollback()) {
             return record(check, new LoadSource("", "", "", check.app().name()));
         }
+        String owner = StoreExecutors.owner(
+                request.getRemoteRootPath() + "/" + request.getClusterName(),
+                check.app().name());
         CompletableFuture<LoadSource> asked =
-                driver.manifests().ask(check.store(), "bulk_load_info", () -> check.findSource(stores));
+                driver.manifests().ask(check.store(), owner, "bulk_load_info", () -> check.findSource(stores));
         return asked.handle((source, failure) -> Optional.ofNullable(failure))
                 .thenCompose(failure -> failure.isPresent()
                         ? CompletableFuture.completedFuture(refused(check, failure.get()))

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.bulkload.store.BlockStore;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** Reads the manifests of a load on the threads of its store, which also look at what start requests name. */
 final class ManifestReader implements AutoCloseable {
@@ -38,7 +38,7 @@ final class ManifestReader implements AutoCloseable {
     private final long limitMs;
     private final int tinyFilesMax;
     private final EventLoop timer;
-    private final Function<String, ? extends Executor> threads;
+    private final StoreExecutors threads;
 
     private final StopSignal stop = new StopSignal();
 
@@ -48,12 +48,7 @@ final class ManifestReader implements AutoCloseable {
      * @param timer measures the time of a store
      * @param threads of each store
      */
-    ManifestReader(
-            BlockStores stores,
-            long limitMs,
-            int tinyFilesMax,
-            EventLoop timer,
-            Function<String, ? extends Executor> threads) {
+    ManifestReader(BlockStores stores, long limitMs, int tinyFilesMax, EventLoop timer, StoreExecutors threads) {
         this.stores = stores;
         this.limitMs = limitMs;
         this.tinyFilesMax = tinyFilesMax;
@@ -61,16 +56,21 @@ final class ManifestReader implements AutoCloseable {
         this.threads = threads;
     }
 
-    private Executor threads(String store) {
+    private Executor threads(String store, String owner) {
         // Names that clients make up share one.
-        return threads.apply(stores.names().contains(store) ? store : "unknown");
+        return threads.of(stores.names().contains(store) ? store : "unknown", owner);
+    }
+
+    private Executor threads(AppLoad load) {
+        LoadSource set = load.plan().source();
+        return threads(set.provider(), StoreExecutors.owner(set.root() + "/" + set.cluster(), set.app()));
     }
 
     /** Asks a store, on one of its threads; fails with a {@link SourceException} if it does not answer in time. */
-    <T> CompletableFuture<T> ask(String store, String what, Callable<T> question) {
+    <T> CompletableFuture<T> ask(String store, String owner, String what, Callable<T> question) {
         CompletableFuture<T> answer =
                 withinLimit(new CompletableFuture<>(), what, store, Math.min(limitMs, ASK_LIMIT_MS));
-        threads(store).execute(() -> {
+        threads(store, owner).execute(() -> {
             if (!answer.isDone()) {
                 complete(answer, question);
             }
@@ -80,6 +80,11 @@ final class ManifestReader implements AutoCloseable {
 
     /** Reads all; hears either the pins, by partition index, or the first error. On any thread. */
     void read(AppLoad load, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
+        // Opening the store may take long, too.
+        threads(load).execute(() -> readInfo(load, onRead, onFailed));
+    }
+
+    private void readInfo(AppLoad load, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
         FileSetSource source;
         try {
             source = new FileSetSource(
@@ -99,13 +104,11 @@ final class ManifestReader implements AutoCloseable {
                 onFailed.accept(error(failure));
             }
         });
-        threads(store)
-                .execute(() -> complete(withinLimit(described, infoPath, store, limitMs(source)), () -> {
-                    BulkLoadInfo info = retried(source.store(), infoPath, source::readInfo);
-                    info.requireFits(
-                            infoPath, load.plan().appId(), load.partitions().size());
-                    return info;
-                }));
+        complete(withinLimit(described, infoPath, store, limitMs(source)), () -> {
+            BulkLoadInfo info = retried(source.store(), infoPath, source::readInfo);
+            info.requireFits(infoPath, load.plan().appId(), load.partitions().size());
+            return info;
+        });
     }
 
     private void readManifests(
@@ -127,7 +130,7 @@ final class ManifestReader implements AutoCloseable {
                 }
             }));
             // One that waits for a thread is not late yet; once another failed, it need not begin.
-            threads(store).execute(() -> {
+            threads(load).execute(() -> {
                 if (!all.isDone()) {
                     complete(withinLimit(read, gpid, store, limitMs(source)), () -> pin(gpid, source, info, partition));
                 }
@@ -139,7 +142,7 @@ final class ManifestReader implements AutoCloseable {
             if (failure == null) {
                 List<ManifestPin> pins =
                         reads.stream().map(CompletableFuture::join).toList();
-                requireOneBuild(source, load.plan().appId(), store, pins, onRead, onFailed);
+                requireOneBuild(source, load, store, pins, onRead, onFailed);
             } else if (!stop.isStopped()) {
                 onFailed.accept(error(failure));
             }
@@ -149,17 +152,17 @@ final class ManifestReader implements AutoCloseable {
     /** Some descriptions do not name their manifests, and a set may be replaced while they are read: it must still fit them. */
     private void requireOneBuild(
             FileSetSource source,
-            int appId,
+            AppLoad load,
             String store,
             List<ManifestPin> pins,
             Consumer<List<ManifestPin>> onRead,
             Consumer<LoadError> onFailed) {
         CompletableFuture<List<ManifestPin>> checked = new CompletableFuture<>();
         String infoPath = source.location().infoPath();
-        threads(store)
+        threads(load)
                 .execute(() -> complete(withinLimit(checked, infoPath, store, limitMs(source)), () -> {
                     BulkLoadInfo info = retried(source.store(), infoPath, source::readInfo);
-                    info.requireFits(infoPath, appId, pins.size());
+                    info.requireFits(infoPath, load.plan().appId(), pins.size());
                     for (int index = 0; index < pins.size(); index++) {
                         info.requireManifest(
                                 source.location().manifestPath(index),

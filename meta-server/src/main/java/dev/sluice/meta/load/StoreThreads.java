@@ -1,35 +1,38 @@
 package dev.sluice.meta.load;
 
+import dev.sluice.bulkload.work.KeyedThreads;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 
-/** A few threads for each block store, started when it is first asked: one that hangs keeps only its own. */
-public final class StoreThreads implements Function<String, Executor>, AutoCloseable {
-    private static final int THREADS = 8;
+/** A bounded pool for each block store, of which each owner occupies only a few threads. */
+public final class StoreThreads implements StoreExecutors, AutoCloseable {
+    private static final int THREADS_PER_OWNER = 8;
+    private static final int THREADS_PER_STORE = 256;
 
-    private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
+    private final Map<String, KeyedThreads> threads = new ConcurrentHashMap<>();
 
-    /** The threads of the store of that name. */
     @Override
-    public Executor apply(String store) {
-        return threads.computeIfAbsent(store, name -> {
-            AtomicInteger count = new AtomicInteger();
-            return Executors.newFixedThreadPool(THREADS, task -> {
-                Thread thread = new Thread(task, "manifests-" + name + "-" + count.incrementAndGet());
-                thread.setDaemon(true);
-                return thread;
-            });
-        });
+    public Executor of(String store, String owner) {
+        return threads.computeIfAbsent(store, StoreThreads::start).of(owner);
+    }
+
+    private static KeyedThreads start(String store) {
+        AtomicInteger count = new AtomicInteger();
+        return new KeyedThreads(
+                task -> {
+                    Thread thread = new Thread(task, "manifests-" + store + "-" + count.incrementAndGet());
+                    thread.setDaemon(true);
+                    return thread;
+                },
+                THREADS_PER_OWNER,
+                THREADS_PER_STORE);
     }
 
     /** Ends all; what waits for a store is interrupted. */
     @Override
     public void close() {
-        threads.values().forEach(ExecutorService::shutdownNow);
+        threads.values().forEach(KeyedThreads::close);
     }
 }

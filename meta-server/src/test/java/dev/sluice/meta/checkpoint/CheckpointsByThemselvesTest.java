@@ -50,7 +50,7 @@ final class CheckpointsByThemselvesTest {
     @BeforeEach
     void start() {
         leader.addListener(new ScheduleDriver(leader, time));
-        leader.addListener(new RetentionDriver(leader, time, stores, name -> time::execute));
+        leader.addListener(new RetentionDriver(leader, time, stores, (store, owner) -> time::execute));
         leader.start();
         journal.lead();
         time.runDue();

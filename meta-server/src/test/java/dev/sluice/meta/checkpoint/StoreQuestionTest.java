@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.meta.load.StoreExecutors;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,10 +19,10 @@ final class StoreQuestionTest {
     void aPlaceIsAskedOnTheThreadsOfItsOwnStore() {
         List<Runnable> stuck = new ArrayList<>();
         List<String> asked = new ArrayList<>();
-        Function<String, Executor> threads = store -> store.equals("hanging") ? stuck::add : Runnable::run;
+        StoreExecutors threads = (store, owner) -> store.equals("hanging") ? stuck::add : Runnable::run;
         try (BlockStores stores = new BlockStores(List.of(service("hanging"), service("well")))) {
             for (String name : List.of("hanging", "well", "nobody")) {
-                StoreQuestion.threads(stores, threads, root.resolve(name) + "/backups", null)
+                StoreQuestion.threads(stores, threads, root.resolve(name) + "/backups", null, null, "")
                         .execute(() -> asked.add(name));
             }
         }

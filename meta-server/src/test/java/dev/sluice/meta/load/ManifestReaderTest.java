@@ -27,9 +27,13 @@ class ManifestReaderTest {
                 ManifestReader reader = new ManifestReader(stores, 300, 500, timer, threads)) {
             CompletableFuture<Boolean> last = new CompletableFuture<>();
             for (int count = 0; count < 20; count++) {
-                last = reader.ask("stuck", "bulk_load_info", () -> end.await(30, TimeUnit.SECONDS));
+                last = reader.ask("stuck", "orders", "bulk_load_info", () -> end.await(30, TimeUnit.SECONDS));
             }
-            assertThat(reader.ask("sound", "bulk_load_info", () -> "here").get(10, TimeUnit.SECONDS))
+            assertThat(reader.ask("stuck", "users", "bulk_load_info", () -> "another app")
+                            .get(10, TimeUnit.SECONDS))
+                    .isEqualTo("another app");
+            assertThat(reader.ask("sound", "orders", "bulk_load_info", () -> "here")
+                            .get(10, TimeUnit.SECONDS))
                     .isEqualTo("here");
             CompletableFuture<Boolean> waiting = last;
             assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.time.Clock;
@@ -19,11 +20,17 @@ import java.util.concurrent.Executor;
  * What the saves of all replicas of a node share.
  *
  * @param throttle what the node may move
- * @param threads as many partitions are written at once
+ * @param slots limit how many partitions are written at once
+ * @param threads start every task at once; the slots bound their number
  * @param sinks brings rows into stores
  */
 public record NodeCheckpoints(
-        BlockStores stores, TransferThrottle throttle, Clock clock, Executor threads, Sinks sinks) {
+        BlockStores stores,
+        TransferThrottle throttle,
+        Clock clock,
+        TransferSlots slots,
+        Executor threads,
+        Sinks sinks) {
     /** Opens what brings the rows of a partition into a store. */
     @FunctionalInterface
     public interface Sinks {
@@ -61,8 +68,14 @@ public record NodeCheckpoints(
 
     /** Those of a server: rows become SST files. */
     public static NodeCheckpoints uploading(
-            BlockStores stores, TransferThrottle throttle, Clock clock, Executor threads) {
-        return new NodeCheckpoints(stores, throttle, clock, threads, new Uploads(throttle, clock));
+            BlockStores stores, TransferThrottle throttle, Clock clock, int concurrentMax, Executor threads) {
+        return new NodeCheckpoints(
+                stores,
+                throttle,
+                clock,
+                new TransferSlots(concurrentMax, throttle, clock),
+                threads,
+                new Uploads(throttle, clock));
     }
 
     private record Uploads(TransferThrottle throttle, Clock clock) implements Sinks {

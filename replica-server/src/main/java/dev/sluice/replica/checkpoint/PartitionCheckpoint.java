@@ -9,7 +9,6 @@ import dev.sluice.wire.internal.SaveOrder;
 import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
 import java.nio.file.Path;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,6 +94,8 @@ public final class PartitionCheckpoint {
         }
         if (attempt == null && engine != null && appliedDecree >= decree && !wanted.isPaused()) {
             begin(wanted, engine);
+        } else if (attempt != null && attempt.report().getPhase() == SavePhase.WAITING) {
+            node.slots().review();
         } else if (attempt != null
                 && attempt.report().getPhase() == SavePhase.WRITING
                 && loop.nowMs() - reportedMs >= REPORT_MS) {
@@ -112,13 +113,7 @@ public final class PartitionCheckpoint {
             LOG.warn("{}: cannot be read for a checkpoint yet: {}", gpid, e.getMessage());
             return;
         }
-        try {
-            node.threads().execute(next);
-        } catch (RejectedExecutionException e) {
-            next.stop();
-            LOG.debug("the node is closing: no checkpoint begins", e);
-            return;
-        }
+        next.start();
         attempt = next;
         written = engine;
         tell();

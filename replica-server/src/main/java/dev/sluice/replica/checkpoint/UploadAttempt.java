@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.Timetag;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.Gpid;
@@ -19,15 +20,18 @@ import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the rows of a snapshot, on a thread of the node's saves. Others may look at it, and stop it. */
-final class UploadAttempt implements Runnable {
+/** Writes the rows of a snapshot, once the node has a slot for it. Others may look at it, and stop it. */
+final class UploadAttempt {
     private static final Logger LOG = LoggerFactory.getLogger(UploadAttempt.class);
     /** Rows are counted, and the throttle and the signal to stop looked at, after so many bytes. */
     private static final int BYTES_BETWEEN_LOOKS = 4 * 1024;
@@ -47,7 +51,10 @@ final class UploadAttempt implements Runnable {
     private final AtomicBoolean hasSnapshot = new AtomicBoolean(true);
     private final AtomicLong takenOver = new AtomicLong();
     private volatile SaveReport report;
-    private @Nullable Thread runner;
+    /** Null until {@link #start} has asked for it. */
+    private volatile TransferSlots.@Nullable Ticket slot;
+
+    private volatile @Nullable Thread runner;
 
     /**
      * An attempt that has not begun.
@@ -55,7 +62,7 @@ final class UploadAttempt implements Runnable {
      * @param rows closed by this
      * @param rowsTotal a guess
      * @param directory for the file that is being written
-     * @param onEnd called on the same thread, however it ends
+     * @param onEnd called on any thread, however it ends
      */
     UploadAttempt(
             Gpid gpid,
@@ -77,6 +84,37 @@ final class UploadAttempt implements Runnable {
         this.report = says(SavePhase.WAITING, 0, 0);
     }
 
+    /** Queues for a slot. An app's later partitions queue behind the first partitions of other apps. */
+    void start() {
+        CompletableFuture<Boolean> granted = new CompletableFuture<>();
+        int priority = -node.slots().countOf(gpid.appId());
+        slot = node.slots().acquire(gpid.appId(), gpid.toString(), priority, () -> granted.complete(true));
+        var unused = granted.thenRun(this::launch);
+    }
+
+    private void launch() {
+        try {
+            node.threads().execute(this::run);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("{}: the node is closing, checkpoint {} does not begin", gpid, order.getEpoch(), e);
+            stop();
+        } catch (Error e) {
+            LOG.error("{}: no thread could be started for checkpoint {}", gpid, order.getEpoch(), e);
+            report = says(SavePhase.FAILED, 0, 0).setMessage(e.toString());
+            stop();
+            onEnd.run();
+        }
+    }
+
+    private void releaseSlot() {
+        Objects.requireNonNull(slot).release();
+    }
+
+    private void onProgress(long rowsDone, long bytesDone) {
+        Objects.requireNonNull(slot).onProgress();
+        report = says(SavePhase.WRITING, rowsDone, bytesDone);
+    }
+
     /** How far it is. */
     SaveReport report() {
         return report;
@@ -88,14 +126,23 @@ final class UploadAttempt implements Runnable {
         // One that waits for a thread would keep the engine open until it gets one.
         if (hasSnapshot.compareAndSet(true, false)) {
             rows.close();
+            releaseSlot();
         }
-        interrupt();
+        if (runner != null) {
+            try {
+                // Interrupting a thread closes its file, which waits for I/O that hangs. The caller is an event loop.
+                node.threads().execute(this::interrupt);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("{}: the node is closing, and interrupts its threads itself", gpid, e);
+            }
+        }
     }
 
     /** A store may take long for what it was asked. */
     private synchronized void interrupt() {
-        if (runner != null) {
-            runner.interrupt();
+        Thread thread = runner;
+        if (thread != null) {
+            thread.interrupt();
         }
     }
 
@@ -106,8 +153,7 @@ final class UploadAttempt implements Runnable {
         runner = thread;
     }
 
-    @Override
-    public void run() {
+    private void run() {
         if (!hasSnapshot.compareAndSet(true, false)) {
             return;
         }
@@ -126,6 +172,7 @@ final class UploadAttempt implements Runnable {
             report = says(SavePhase.FAILED, 0, 0).setMessage(e.toString());
             throw e;
         } finally {
+            releaseSlot();
             onEnd.run();
         }
     }
@@ -215,7 +262,7 @@ final class UploadAttempt implements Runnable {
                         node.throttle().acquire(unseen, stop);
                         bytes += unseen;
                         unseen = 0;
-                        report = says(SavePhase.WRITING, count, bytes);
+                        onProgress(count, bytes);
                     }
                 }
                 String digest = sink.finish().digest();
@@ -232,7 +279,7 @@ final class UploadAttempt implements Runnable {
     /** A store may take long to copy what has not changed. */
     private void onTakenOver(long fileBytes) {
         takenOver.addAndGet(fileBytes);
-        report = says(SavePhase.WRITING, 0, 0);
+        onProgress(0, 0);
     }
 
     private SaveReport says(SavePhase phase, long rowsDone, long bytesDone) {

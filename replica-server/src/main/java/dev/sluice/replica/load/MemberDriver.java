@@ -61,7 +61,7 @@ final class MemberDriver implements LoadHooks {
         this.node = node;
         this.files = new LoadFiles(host, node);
         this.group = new GroupDriver(host, node::isRelayed, now -> place = now);
-        this.slot = new SlotRequest(node.slots(), host.gpid() + "@" + host.self());
+        this.slot = new SlotRequest(node.slots(), host.loop(), host.gpid().appId(), host.gpid() + "@" + host.self());
         this.load = MemberLoad.begin(files.find(), host);
         this.teller = new ProgressTeller(host, node, group, () -> load, slot::ahead, this::giveWay);
         measure();
@@ -177,7 +177,7 @@ final class MemberDriver implements LoadHooks {
         if (running != null) {
             running.stop();
         }
-        slot.release();
+        slot.releaseAfter(ended());
         // Not before: what has just begun may be about to reserve.
         var unused = ended().whenComplete(
                         (nothing, failure) -> node.ledger(host.loadDirectory()).releaseBelow(host.loadDirectory()));
@@ -324,6 +324,7 @@ final class MemberDriver implements LoadHooks {
             public void onProgress(DownloadProgress now) {
                 onLoop(() -> {
                     if (load.state().attempt() == attempt) {
+                        slot.onProgress();
                         teller.onProgress(now);
                     }
                 });

@@ -5,8 +5,8 @@ import dev.sluice.bulkload.load.member.NodeHints;
 import dev.sluice.bulkload.repack.Repacker;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.transfer.DownloadOptions;
-import dev.sluice.bulkload.transfer.DownloadSlots;
 import dev.sluice.bulkload.transfer.Downloader;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.PartitionVerifier;
 import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.common.command.RemoteCommands;
@@ -41,10 +41,12 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private final World world;
     private final Optional<PublicKey> publicKey;
     private final DeathsAtWork deaths;
-    private final DownloadSlots slots;
+    private final TransferSlots slots;
     private final Downloader downloader;
     private final PartitionVerifier verifier;
     private final Executor workers;
+    /** Read manifests from stores. The slots bound their number, so a store that hangs occupies none of the workers. */
+    private final Executor fetchers;
     /** Apart from the workers: a store that hangs keeps nobody from giving up what it holds. */
     private final Executor deleter;
     /** To be ended with this: those that it started itself. */
@@ -81,16 +83,23 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
                 world,
                 DownloadOptions.DEFAULTS.withLinkLocalFiles(world.config.get(LoadSettings.LINK_LOCAL_FILES)),
                 Executors.newFixedThreadPool(WORKERS, new LoadThreads("load-")),
+                Executors.newCachedThreadPool(new LoadThreads("load-fetch-")),
                 Executors.newSingleThreadExecutor(new LoadThreads("load-delete-")));
     }
 
-    private NodeLoads(World world, DownloadOptions options, ExecutorService workers, ExecutorService deleter) {
+    private NodeLoads(
+            World world,
+            DownloadOptions options,
+            ExecutorService workers,
+            ExecutorService fetchers,
+            ExecutorService deleter) {
         this(
                 world,
                 new Downloader(world.files, world.disks, world.throttle.budget(), world.clock, options),
                 workers,
+                fetchers,
                 deleter,
-                List.of(workers, deleter));
+                List.of(workers, fetchers, deleter));
     }
 
     /**
@@ -107,20 +116,30 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
                 new Downloader(
                         world.files, world.disks, world.throttle.budget(), world.clock, options, workers, readers),
                 workers,
+                workers,
                 deleter,
                 List.of());
     }
 
     private NodeLoads(
-            World world, Downloader downloader, Executor workers, Executor deleter, List<ExecutorService> own) {
+            World world,
+            Downloader downloader,
+            Executor workers,
+            Executor fetchers,
+            Executor deleter,
+            List<ExecutorService> own) {
         this.world = world;
         this.running = new RunningLoads(world.clock);
         this.publicKey = LoadSettings.publicKey(world.config);
         this.deaths = new DeathsAtWork(world.files, world.atWork);
-        this.slots = new DownloadSlots(deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)));
+        this.slots = new TransferSlots(
+                deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
+                world.throttle.budget(),
+                world.clock);
         this.downloader = downloader;
         this.verifier = new PartitionVerifier(world.files, world.throttle.budget()::takeTurn);
         this.workers = workers;
+        this.fetchers = fetchers;
         this.deleter = deleter;
         this.own = own;
         world.config.onChange(LoadSettings.DOWNLOADING_COUNT_MAX, allowed -> slots.setLimit(deaths.slots(allowed)));
@@ -148,6 +167,10 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
                 "bulk_load_waiting_count",
                 "Replicas that wait to download.",
                 () -> slots.waiting().size());
+        metrics.gauge(
+                "bulk_load_stalled_count",
+                "Downloads without progress, whose slots other apps may use.",
+                slots::stalled);
         running.register(metrics);
         counts.register(metrics);
     }
@@ -202,7 +225,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return new NodeHints(waitBefore, deaths.count(), throttle().state().hint());
     }
 
-    DownloadSlots slots() {
+    TransferSlots slots() {
         return slots;
     }
 
@@ -236,6 +259,11 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     /** Runs it on one of the node's threads for loads. */
     void execute(Runnable work) {
         executeOn(workers, work);
+    }
+
+    /** Runs work that waits for a store. The caller holds a slot. */
+    void executeFetch(Runnable work) {
+        executeOn(fetchers, work);
     }
 
     /** Somebody begins to fetch or to verify. */

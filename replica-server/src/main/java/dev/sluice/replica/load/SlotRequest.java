@@ -1,18 +1,26 @@
 package dev.sluice.replica.load;
 
-import dev.sluice.bulkload.transfer.DownloadSlots;
+import dev.sluice.bulkload.transfer.TransferSlots;
+import dev.sluice.common.time.EventLoop;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A replica's place among those that wait for a download slot, or its slot. Belongs to the replica's event loop. */
 final class SlotRequest {
-    private final DownloadSlots slots;
+    private static final long REVIEW_MS = 1_000;
+
+    private final TransferSlots slots;
+    private final EventLoop loop;
+    private final int appId;
     private final String who;
-    private DownloadSlots.@Nullable Ticket ticket;
+    private TransferSlots.@Nullable Ticket ticket;
     /** Counts asking and giving back, so that a grant that comes late is not taken for the newest. */
     private long number;
 
-    SlotRequest(DownloadSlots slots, String who) {
+    SlotRequest(TransferSlots slots, EventLoop loop, int appId, String who) {
+        this.loop = loop;
+        this.appId = appId;
         this.slots = slots;
         this.who = who;
     }
@@ -21,7 +29,35 @@ final class SlotRequest {
     void request(int priority, LongConsumer granted) {
         release();
         long request = number;
-        ticket = slots.acquire(who, priority, () -> granted.accept(request));
+        ticket = slots.acquire(appId, who, priority, () -> granted.accept(request));
+        reviewWhileWaiting(request);
+    }
+
+    private void reviewWhileWaiting(long request) {
+        TransferSlots.Ticket asked = ticket;
+        if (isCurrent(request) && asked != null && !asked.isGranted()) {
+            loop.schedule(REVIEW_MS, () -> {
+                slots.review();
+                reviewWhileWaiting(request);
+            });
+        }
+    }
+
+    /** The download has moved bytes. */
+    void onProgress() {
+        if (ticket != null) {
+            ticket.onProgress();
+        }
+    }
+
+    /** Keeps the slot until the work has ended, so that threads that hang in a store remain counted. */
+    void releaseAfter(CompletableFuture<?> workEnded) {
+        TransferSlots.Ticket held = ticket;
+        if (held != null && held.isGranted()) {
+            ticket = null;
+            var unused = workEnded.whenComplete((nothing, failure) -> held.release());
+        }
+        release();
     }
 
     boolean isCurrent(long request) {
@@ -29,7 +65,7 @@ final class SlotRequest {
     }
 
     void release() {
-        DownloadSlots.Ticket held = ticket;
+        TransferSlots.Ticket held = ticket;
         ticket = null;
         number++;
         if (held != null) {
@@ -39,7 +75,7 @@ final class SlotRequest {
 
     /** How many wait before it. */
     int ahead() {
-        DownloadSlots.Ticket held = ticket;
+        TransferSlots.Ticket held = ticket;
         return held == null ? 0 : held.ahead();
     }
 }

@@ -31,6 +31,7 @@ import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -117,7 +118,7 @@ final class Work {
     }
 
     void startFetch() {
-        start(() -> {
+        start(node::executeFetch, () -> {
             PartitionSource source =
                     new PartitionSource(node.stores().require(order.provider()), order.partitionPath());
             Manifest manifest = readManifest(source);
@@ -127,7 +128,7 @@ final class Work {
     }
 
     void startVerify(Consumer<StagedSet> onStaged) {
-        start(() -> {
+        start(node::execute, () -> {
             StagingDirectory directory = disk.staging(order.loadId());
             Optional<Manifest> manifest = directory.findManifest();
             if (manifest.isEmpty() || !manifest.get().digest().equals(order.manifestDigest())) {
@@ -262,8 +263,8 @@ final class Work {
     }
 
     /** A thread that cannot be started is a failure like those on it. */
-    private void start(Job job) {
-        run(() -> node.execute(() -> {
+    private void start(Executor threads, Job job) {
+        run(() -> threads.execute(() -> {
             node.workBegins();
             begun = true;
             run(job);

@@ -10,6 +10,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
@@ -59,6 +60,7 @@ final class PartitionCheckpointTest {
                     new BlockStores(List.of()).with("store", new InMemoryBlockStore()),
                     TransferThrottle.unlimited(time),
                     time,
+                    new TransferSlots(1, TransferThrottle.unlimited(time), time),
                     waiting::add,
                     new Sinks()),
             clock,

@@ -3,6 +3,7 @@ package dev.sluice.replica.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -274,6 +275,7 @@ public final class ReplicasTest {
                 new BlockStores(List.of()),
                 TransferThrottle.unlimited(clock),
                 clock,
+                new TransferSlots(1, TransferThrottle.unlimited(clock), clock),
                 Runnable::run,
                 (store, location, parent, index, directory, stop) -> {
                     throw new IllegalStateException("no store");

@@ -355,7 +355,7 @@ final class MemberDriverTest {
                 ReplicaOptions.schema(), Map.of("replication.max_concurrent_bulk_load_downloading_count", "0"));
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores, config, neverRuns -> {});
-            node.slots().acquire("another", 2, () -> {});
+            node.slots().acquire(2, "another", 2, () -> {});
             MemberDriver loads = new MemberDriver(host, node);
             GroupOrder wanted = said(1, LoadWire.nothing().setLoadId(4).setGoal(LoadGoal.DOWNLOAD));
             assertThat(loads.onGroupLoad(wanted).getState().getMessage())
@@ -372,7 +372,7 @@ final class MemberDriverTest {
                 ReplicaOptions.schema(), Map.of("replication.max_concurrent_bulk_load_downloading_count", "0"));
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores, config, neverRuns -> {});
-            node.slots().acquire("another", 2, () -> {});
+            node.slots().acquire(2, "another", 2, () -> {});
             MemberDriver loads = new MemberDriver(host, node);
             loads.onGroupLoad(said(
                     1,

@@ -19,11 +19,12 @@ public final class BlockStores implements AutoCloseable {
     /** What a client is told about a name that is not configured, or does not work. */
     public static final String INVALID_PROVIDER = "invalid file_provider";
 
-    /** Read without the lock, which is held while a store is opened. */
     private final Map<String, BlockService> services = new ConcurrentSkipListMap<>();
 
     private final Map<String, BlockStoreType> types = new TreeMap<>();
-    private final Map<String, BlockStore> open = new TreeMap<>();
+    private final Map<String, BlockStore> open = new ConcurrentSkipListMap<>();
+    /** Held while the store of that name is opened, which may hang. */
+    private final Map<String, Object> openingLocks = new ConcurrentSkipListMap<>();
 
     /**
      * Stores of those sections. Throws {@link IllegalArgumentException} if a section's type is unknown, so that a server
@@ -67,7 +68,7 @@ public final class BlockStores implements AutoCloseable {
      * The store of that name. Fails with ERR_INVALID_PARAMETERS and {@value #INVALID_PROVIDER} in the reason if there is
      * none, or it cannot be opened.
      */
-    public synchronized BlockStore require(String name) throws SourceException {
+    public BlockStore require(String name) throws SourceException {
         BlockStore known = open.get(name);
         if (known != null) {
             return known;
@@ -80,13 +81,23 @@ public final class BlockStores implements AutoCloseable {
         if (type == null) {
             throw invalid(name, "closed", null);
         }
-        try {
-            BlockStore opened = PatientStore.open(type, service);
-            open.put(name, opened);
-            return opened;
-        } catch (BlockStoreException | IllegalArgumentException e) {
-            throw invalid(name, String.valueOf(e.getMessage()), e);
+        synchronized (openingLocks.computeIfAbsent(name, key -> new Object())) {
+            try {
+                known = open.get(name);
+                return known != null ? known : keep(name, PatientStore.open(type, service));
+            } catch (BlockStoreException | IllegalArgumentException e) {
+                throw invalid(name, String.valueOf(e.getMessage()), e);
+            }
         }
+    }
+
+    private synchronized BlockStore keep(String name, BlockStore opened) throws SourceException {
+        if (!services.containsKey(name)) {
+            opened.close();
+            throw invalid(name, "closed", null);
+        }
+        open.put(name, opened);
+        return opened;
     }
 
     /** How long the store of that name is asked again while it fails, if its section says so. Opens nothing. */
@@ -102,14 +113,15 @@ public final class BlockStores implements AutoCloseable {
      * Finds the store that has a place: {@code s3://bucket/path}, {@code hdfs://name node/path}, or an absolute path. Of several the
      * one that is nearest. Fails with ERR_INVALID_PARAMETERS if no section leads there.
      */
-    public synchronized Place find(String place) throws SourceException {
+    public Place find(String place) throws SourceException {
         String wanted = place.replaceFirst("^file:(//)?", "").replaceFirst("(?<=.)/+$", "");
         String scheme = wanted.contains("://") ? wanted.substring(0, wanted.indexOf("://")) : "file";
         Place nearest = null;
         int length = -1;
         StringBuilder beginnings = new StringBuilder();
-        for (String name : services.keySet()) {
-            BlockStoreType type = types.get(services.get(name).type());
+        for (BlockService service : services.values()) {
+            String name = service.name();
+            BlockStoreType type = types.get(service.type());
             if (type != null && !type.scheme().equals(scheme)) {
                 // Not opened for that: it may take long.
                 beginnings

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.work.KeyedThreads;
 import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskFullException;
@@ -12,13 +13,11 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -32,11 +31,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Downloads the files of partitions, for all replicas of a node.
  *
- * <p>How many downloads run at once is decided elsewhere, see {@link DownloadSlots}. Each download has a few threads that
- * write and hash, one per file in flight; a shared pool reads from the store.
+ * <p>How many downloads run at once is decided elsewhere, see {@link TransferSlots}. Each download has a few threads that
+ * write and hash, one per file in flight; a pool reads from the store. A file set whose reads hang
+ * occupies only a part of that pool.
  */
 public final class Downloader implements AutoCloseable {
+    /** For one file set. */
     private static final int READERS_MAX = 64;
+
+    private static final int READERS_OF_ALL_SETS_MAX = 16 * READERS_MAX;
     private static final long IDLE_SECONDS = 10;
 
     private static final long CLOSE_WAIT_MS = 5_000;
@@ -49,9 +52,9 @@ public final class Downloader implements AutoCloseable {
     final Clock clock;
     final DownloadOptions options;
     final Executor workers;
-    final Executor readers;
-    /** To be ended with this: those that it started itself. */
-    private final List<ExecutorService> own;
+    private final Function<String, Executor> readers;
+    /** To be ended with this: the threads that it started itself. */
+    private final Runnable closeOwn;
 
     final BufferPool buffers;
 
@@ -72,8 +75,11 @@ public final class Downloader implements AutoCloseable {
             Clock clock,
             DownloadOptions options,
             ExecutorService workers,
-            ExecutorService readers) {
-        this(files, disks, throttle, clock, options, workers, readers, List.of(workers, readers));
+            KeyedThreads readers) {
+        this(files, disks, throttle, clock, options, workers, readers::of, () -> {
+            workers.shutdownNow();
+            readers.close();
+        });
     }
 
     /**
@@ -91,7 +97,7 @@ public final class Downloader implements AutoCloseable {
             DownloadOptions options,
             Executor workers,
             Executor readers) {
-        this(files, disks, throttle, clock, options, workers, readers, List.of());
+        this(files, disks, throttle, clock, options, workers, set -> readers, () -> {});
     }
 
     private Downloader(
@@ -101,8 +107,8 @@ public final class Downloader implements AutoCloseable {
             Clock clock,
             DownloadOptions options,
             Executor workers,
-            Executor readers,
-            List<ExecutorService> own) {
+            Function<String, Executor> readers,
+            Runnable closeOwn) {
         this.files = files;
         this.disks = disks;
         this.throttle = throttle;
@@ -111,7 +117,7 @@ public final class Downloader implements AutoCloseable {
         this.buffers = new BufferPool(options.pieceBytes(), READERS_MAX);
         this.workers = workers;
         this.readers = readers;
-        this.own = own;
+        this.closeOwn = closeOwn;
     }
 
     private static ExecutorService workers() {
@@ -124,16 +130,13 @@ public final class Downloader implements AutoCloseable {
                 new LoadThreads("download-"));
     }
 
-    private static ExecutorService readers() {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                READERS_MAX,
-                READERS_MAX,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                new LoadThreads("store-read-"));
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
+    private static KeyedThreads readers() {
+        return new KeyedThreads(new LoadThreads("store-read-"), READERS_MAX, READERS_OF_ALL_SETS_MAX);
+    }
+
+    /** The threads that read the file set of that partition. */
+    Executor readersOf(PartitionSource source) {
+        return readers.apply(source.store().describe(source.infoPath()));
     }
 
     /**
@@ -206,7 +209,7 @@ public final class Downloader implements AutoCloseable {
                 LOG.warn("a download did not end within {} ms: {}", CLOSE_WAIT_MS, e.toString());
             }
         }
-        own.forEach(ExecutorService::shutdownNow);
+        closeOwn.run();
     }
 
     void onEnded(Download download) {

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -407,7 +408,7 @@ final class FileDownload {
                     int length = (int) Math.min(pieceBytes(), file.size() - begun);
                     long offset = begun;
                     window.addLast(CompletableFuture.supplyAsync(
-                            () -> fetchPiece(offset, length, pieceStop), downloader.readers));
+                            () -> fetchPiece(offset, length, pieceStop), downloader.readersOf(source)));
                     begun += length;
                 }
                 Piece piece = join(window.removeFirst());
@@ -467,7 +468,7 @@ final class FileDownload {
             pieceStop.throwIfStopped();
             BlockStoreException failure;
             try (InputStream in = source.open(file, offset + done, length - done);
-                    StopSignal.Registration ignored = pieceStop.onStop(() -> closeToEndARead(in))) {
+                    StopSignal.Registration ignored = pieceStop.onStop(() -> closeInBackground(in))) {
                 while (done < length) {
                     int wanted = Math.min(READ_BYTES, length - done);
                     downloader.throttle.acquire(wanted, pieceStop);
@@ -524,6 +525,15 @@ final class FileDownload {
         }
         LOG.info("attempt {} failed, trying again: {}", failures, failure.getMessage());
         until.sleep(downloader.options.backoffMs(failures));
+    }
+
+    /** Closing a file waits for a read that hangs, and whoever stops a download may be an event loop. */
+    private void closeInBackground(InputStream in) {
+        try {
+            downloader.workers.execute(() -> closeToEndARead(in));
+        } catch (RejectedExecutionException e) {
+            closeToEndARead(in);
+        }
     }
 
     private void closeToEndARead(InputStream in) {

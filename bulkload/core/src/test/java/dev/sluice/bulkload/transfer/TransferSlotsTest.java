@@ -4,7 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.bulkload.transfer.DownloadSlots.Ticket;
+import dev.sluice.bulkload.transfer.TransferSlots.Ticket;
+import dev.sluice.common.time.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,14 +18,32 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 /** B.4: at most so many replicas of a node download at once, and no replica starves. */
-class DownloadSlotsTest {
+class TransferSlotsTest {
+    private final VirtualTime time = new VirtualTime();
+    private final TransferThrottle throttle = TransferThrottle.unlimited(time);
     private final List<String> granted = new ArrayList<>();
     private final Map<String, Ticket> tickets = new HashMap<>();
 
-    private void acquire(DownloadSlots slots, String... holders) {
+    private void acquire(TransferSlots slots, String... holders) {
         for (String holder : holders) {
-            tickets.put(holder, slots.acquire(holder, 0, () -> granted.add(holder)));
+            tickets.put(holder, slots.acquire(1, holder, 0, () -> granted.add(holder)));
         }
+    }
+
+    private TransferSlots slots(int limit) {
+        return new TransferSlots(limit, throttle, time);
+    }
+
+    private void acquireFor(TransferSlots slots, int appId, int count) {
+        for (int index = 0; index < count; index++) {
+            String holder = appId + "." + index;
+            tickets.put(holder, slots.acquire(appId, holder, 0, () -> granted.add(holder)));
+        }
+    }
+
+    private void pass(TransferSlots slots, long ms) {
+        time.advance(ms);
+        slots.review();
     }
 
     private Ticket ticket(String holder) {
@@ -37,7 +56,7 @@ class DownloadSlotsTest {
 
     @Test
     void moreThanTheLimitWaitInTheOrderOfTheirArrival() {
-        DownloadSlots slots = new DownloadSlots(2);
+        TransferSlots slots = slots(2);
         acquire(slots, "1.0", "1.1", "2.0", "1.2");
         assertThat(granted).containsExactly("1.0", "1.1");
         assertThat(slots.waiting()).containsExactly("2.0", "1.2");
@@ -49,7 +68,7 @@ class DownloadSlotsTest {
 
     @Test
     void raisingTheLimitStartsWaitingOnesAtOnce() {
-        DownloadSlots slots = new DownloadSlots(0);
+        TransferSlots slots = slots(0);
         acquire(slots, "a", "b", "c");
         assertThat(granted).isEmpty();
         slots.setLimit(2);
@@ -58,7 +77,7 @@ class DownloadSlotsTest {
 
     @Test
     void loweringTheLimitLetsRunningOnesFinish() {
-        DownloadSlots slots = new DownloadSlots(3);
+        TransferSlots slots = slots(3);
         acquire(slots, "a", "b", "c", "d");
         slots.setLimit(1);
         assertThat(slots.inUse()).isEqualTo(3);
@@ -72,7 +91,7 @@ class DownloadSlotsTest {
 
     @Test
     void aSlotIsGivenBackOnlyOnce() {
-        DownloadSlots slots = new DownloadSlots(1);
+        TransferSlots slots = slots(1);
         acquire(slots, "a", "b", "c");
         release("a");
         release("a");
@@ -82,7 +101,7 @@ class DownloadSlotsTest {
 
     @Test
     void whoeverGivesUpItsPlaceIsNotCalled() {
-        DownloadSlots slots = new DownloadSlots(1);
+        TransferSlots slots = slots(1);
         acquire(slots, "a", "b", "c");
         release("b");
         release("a");
@@ -92,9 +111,9 @@ class DownloadSlotsTest {
 
     @Test
     void aSlotCanBeGivenBackByTheCallThatGrantsIt() {
-        DownloadSlots slots = new DownloadSlots(0);
+        TransferSlots slots = slots(0);
         Ticket[] first = new Ticket[1];
-        first[0] = slots.acquire("a", 0, () -> {
+        first[0] = slots.acquire(1, "a", 0, () -> {
             granted.add("a");
             first[0].release();
         });
@@ -106,15 +125,15 @@ class DownloadSlotsTest {
     /** B.4: nobody starves. */
     @Test
     void aHigherPriorityGoesFirstAndEveryFourthSlotToWhoeverWaitsLongest() {
-        DownloadSlots slots = new DownloadSlots(0);
+        TransferSlots slots = slots(0);
         for (int i = 1; i <= 6; i++) {
             String low = "low " + i;
-            slots.acquire(low, 0, () -> granted.add(low));
+            slots.acquire(1, low, 0, () -> granted.add(low));
         }
         Ticket last = null;
         for (int i = 1; i <= 6; i++) {
             String high = "high " + i;
-            last = slots.acquire(high, 5, () -> granted.add(high));
+            last = slots.acquire(1, high, 5, () -> granted.add(high));
         }
         assertThat(requireNonNull(last).ahead()).isEqualTo(6);
         List<String> foreseen = slots.waiting();
@@ -127,13 +146,13 @@ class DownloadSlotsTest {
 
     @Test
     void aNegativeLimitIsRefused() {
-        assertThatThrownBy(() -> new DownloadSlots(-1)).hasMessageContaining("-1");
+        assertThatThrownBy(() -> slots(-1)).hasMessageContaining("-1");
     }
 
     @Property(tries = 200)
     void slotsAreNeverOvercommittedAndTheOrderIsThatOfArrival(@ForAll long seed, @ForAll @IntRange(max = 4) int limit) {
         Random random = new Random(seed);
-        DownloadSlots slots = new DownloadSlots(limit);
+        TransferSlots slots = slots(limit);
         List<Integer> order = new ArrayList<>();
         List<Ticket> held = new ArrayList<>();
         int limitNow = limit;
@@ -143,7 +162,7 @@ class DownloadSlotsTest {
             int action = random.nextInt(10);
             if (action < 5) {
                 int number = next++;
-                held.add(slots.acquire("r" + number, 0, () -> order.add(number)));
+                held.add(slots.acquire(1, "r" + number, 0, () -> order.add(number)));
             } else if (action < 8 && !held.isEmpty()) {
                 List<Ticket> running = held.stream().filter(Ticket::isGranted).toList();
                 if (!running.isEmpty()) {
@@ -158,5 +177,56 @@ class DownloadSlotsTest {
             assertThat(slots.waiting().isEmpty() || slots.inUse() >= limitNow).isTrue();
         }
         assertThat(order).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void theSlotOfAStalledHolderIsLentToOtherAppsOnly() {
+        TransferSlots slots = slots(2);
+        acquireFor(slots, 1, 4);
+        acquireFor(slots, 2, 3);
+        pass(slots, TransferSlots.STALL_MS - 1);
+        ticket("1.1").onProgress();
+        assertThat(granted).containsExactly("1.0", "1.1");
+
+        pass(slots, 1_000);
+        assertThat(granted).containsExactly("1.0", "1.1", "2.0");
+        assertThat(slots.stalled()).isEqualTo(1);
+
+        release("2.0");
+        assertThat(granted).containsExactly("1.0", "1.1", "2.0", "2.1");
+    }
+
+    @Test
+    void aHolderThatWaitsForASlowThrottleIsNotStalled() {
+        throttle.setBytesPerSecondMax(1_000);
+        TransferSlots slots = slots(1);
+        acquireFor(slots, 1, 1);
+        acquireFor(slots, 2, 1);
+        pass(slots, 100 * TransferSlots.STALL_MS);
+
+        assertThat(granted).containsExactly("1.0");
+    }
+
+    @Test
+    void holdersThatNeverReturnAreBounded() {
+        TransferSlots slots = slots(2);
+        for (int app = 1; app <= 100; app++) {
+            acquireFor(slots, app, 3);
+            pass(slots, TransferSlots.STALL_MS);
+        }
+
+        assertThat(slots.inUse()).isEqualTo(2 + TransferSlots.LENT_MAX);
+        assertThat(granted).noneMatch(holder -> holder.endsWith(".2"));
+    }
+
+    @Test
+    void aLimitOfZeroLendsNothing() {
+        TransferSlots slots = slots(1);
+        acquireFor(slots, 1, 1);
+        acquireFor(slots, 2, 1);
+        slots.setLimit(0);
+        pass(slots, TransferSlots.STALL_MS);
+
+        assertThat(granted).containsExactly("1.0");
     }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.transfer;
 
+import dev.sluice.common.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -7,19 +8,38 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * How many replicas of this node may download at once. Whoever comes when all slots are taken waits in one queue, whatever app
- * it belongs to: the highest priority first, among equals first come, first served. Every fourth slot is given to whoever
- * waits longest, so that nobody starves behind loads that others keep starting.
+ * Limits how many replicas of this node download, or write a checkpoint, at once. Whoever comes when all slots are taken waits in one
+ * queue, whatever app it belongs to: the highest priority first, among equals first come, first served. Every fourth slot is given to
+ * whoever waits longest, so that nobody starves behind loads that others keep starting.
+ *
+ * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so
+ * one app never blocks another. An app with a stalled holder borrows no slot, so no app holds more than the limit.
  *
  * <p>Safe for use by any thread. The callbacks run in the thread that made a slot free, outside of any lock; they must
  * be short, and usually only hand a task to an event loop.
  */
-public final class DownloadSlots {
+public final class TransferSlots {
     /** One of so many slots goes to whoever waits longest. */
     private static final int LONGEST_WAIT_EVERY = 4;
 
+    /** A holder without progress for this long is stalled. */
+    public static final long STALL_MS = 5_000;
+
+    /** Slots beyond the limit. Bounds the threads and buffers of holders that never return. */
+    static final int LENT_MAX = 64;
+
+    /** A holder may wait this many bytes of the throttle's rate for its next turn without being stalled. */
+    private static final long THROTTLE_BACKLOG_BYTES = 4L << 20;
+
+    private static final long REVIEW_MS = 250;
+
+    private final Clock clock;
+    private final TransferThrottle throttle;
+    private final Set<Ticket> held = new LinkedHashSet<>();
     /** In the order of their coming. */
     private final List<Ticket> waiting = new ArrayList<>();
 
@@ -27,10 +47,13 @@ public final class DownloadSlots {
     /** Since the last one that went to whoever waited longest. */
     private int grants;
 
-    private int inUse;
+    private long reviewedAtMs;
 
     /** Slots for that many replicas; 0 lets nobody download until the limit is raised. */
-    public DownloadSlots(int limit) {
+    public TransferSlots(int limit, TransferThrottle throttle, Clock clock) {
+        this.clock = clock;
+        this.throttle = throttle;
+        this.reviewedAtMs = clock.nowMs();
         this.limit = requireLimit(limit);
     }
 
@@ -41,8 +64,8 @@ public final class DownloadSlots {
      * @param holder what lists show
      * @param priority higher ones go first
      */
-    public Ticket acquire(String holder, int priority, Runnable onGranted) {
-        Ticket ticket = new Ticket(holder, priority, onGranted);
+    public Ticket acquire(int appId, String holder, int priority, Runnable onGranted) {
+        Ticket ticket = new Ticket(appId, holder, priority, onGranted);
         synchronized (this) {
             waiting.add(ticket);
         }
@@ -62,9 +85,38 @@ public final class DownloadSlots {
         return limit;
     }
 
-    /** Slots that are taken. More than the limit for a while after it was lowered. */
+    /** Slots that are taken. More than the limit for a while after it was lowered, and while holders are stalled. */
     public synchronized int inUse() {
-        return inUse;
+        return held.size();
+    }
+
+    /** Slots whose holders are stalled. */
+    public synchronized int stalled() {
+        return findStalled().size();
+    }
+
+    /** How many slots and places in the queue the app has. */
+    public synchronized int countOf(int appId) {
+        return (int) Stream.concat(held.stream(), waiting.stream())
+                .filter(ticket -> ticket.appId == appId)
+                .count();
+    }
+
+    /** Lends the slots of holders that have stalled by now. Whoever waits calls this periodically. */
+    public void review() {
+        synchronized (this) {
+            if (clock.nowMs() - reviewedAtMs < REVIEW_MS) {
+                return;
+            }
+            reviewedAtMs = clock.nowMs();
+        }
+        grant();
+    }
+
+    private List<Ticket> findStalled() {
+        long rate = throttle.bytesPerSecondMax();
+        long beforeMs = clock.nowMs() - STALL_MS - (rate == 0 ? 0 : THROTTLE_BACKLOG_BYTES * 1000 / rate);
+        return held.stream().filter(ticket -> ticket.progressAtMs <= beforeMs).toList();
     }
 
     /** Holders that wait, the next one first. */
@@ -75,13 +127,21 @@ public final class DownloadSlots {
     private void grant() {
         List<Ticket> granted = new ArrayList<>();
         synchronized (this) {
-            int free = Math.min(limit - inUse, waiting.size());
-            if (free > 0) {
-                granted.addAll(order().subList(0, free));
-                granted.forEach(ticket -> ticket.state = State.GRANTED);
+            List<Ticket> stalled = findStalled();
+            int heldMax = limit == 0 ? 0 : limit + Math.min(stalled.size(), LENT_MAX);
+            if (held.size() < heldMax) {
+                Set<Integer> stalledApps =
+                        stalled.stream().map(ticket -> ticket.appId).collect(Collectors.toSet());
+                for (Ticket ticket : order()) {
+                    if (held.size() < (stalledApps.contains(ticket.appId) ? limit : heldMax)) {
+                        ticket.state = State.GRANTED;
+                        ticket.onProgress();
+                        held.add(ticket);
+                        granted.add(ticket);
+                    }
+                }
                 waiting.removeAll(granted);
-                inUse += free;
-                grants = (grants + free) % LONGEST_WAIT_EVERY;
+                grants = (grants + granted.size()) % LONGEST_WAIT_EVERY;
             }
         }
         granted.forEach(ticket -> ticket.onGranted.run());
@@ -120,12 +180,15 @@ public final class DownloadSlots {
 
     /** A place in the queue, and then a slot. */
     public final class Ticket implements AutoCloseable {
+        private final int appId;
         private final String holder;
         private final int priority;
         private final Runnable onGranted;
         private State state = State.WAITING;
+        private volatile long progressAtMs;
 
-        private Ticket(String holder, int priority, Runnable onGranted) {
+        private Ticket(int appId, String holder, int priority, Runnable onGranted) {
+            this.appId = appId;
             this.holder = holder;
             this.priority = priority;
             this.onGranted = onGranted;
@@ -135,25 +198,30 @@ public final class DownloadSlots {
             return holder;
         }
 
+        /** The holder has moved bytes. */
+        public void onProgress() {
+            progressAtMs = clock.nowMs();
+        }
+
         /** True from the moment that the slot is there until it is released. */
         public boolean isGranted() {
-            synchronized (DownloadSlots.this) {
+            synchronized (TransferSlots.this) {
                 return state == State.GRANTED;
             }
         }
 
         /** How many are served before this one; 0 for the next one and for one that does not wait. */
         public int ahead() {
-            synchronized (DownloadSlots.this) {
+            synchronized (TransferSlots.this) {
                 return Math.max(0, order().indexOf(this));
             }
         }
 
         /** Gives the slot, or the place in the queue, back. Doing it again changes nothing. */
         public void release() {
-            synchronized (DownloadSlots.this) {
+            synchronized (TransferSlots.this) {
                 if (state == State.GRANTED) {
-                    inUse--;
+                    held.remove(this);
                 } else if (state == State.WAITING) {
                     waiting.remove(this);
                 }
