@@ -1,7 +1,9 @@
 package dev.sluice.integration;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -12,6 +14,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
@@ -31,6 +35,11 @@ final class ArchitectureTest {
         "dev.sluice.meta.balancer..",
         "dev.sluice.replica.replication..",
     };
+
+    /** Released classes that have moved, with their nested types. {@link RowFormat} has forwarding methods too. */
+    private static final DescribedPredicate<JavaClass> FORWARDERS = JavaClass.Predicates.resideInAPackage(
+                    "dev.sluice.bulkload.build")
+            .and(JavaClass.Predicates.belongTo(annotatedWith(Deprecated.class)));
 
     private static final Set<String> CLOCKS = Set.of(
             "java.lang.System.currentTimeMillis",
@@ -121,8 +130,77 @@ final class ArchitectureTest {
             .because("test doubles compile with the production classes, but are not in their jars");
 
     @ArchTest
-    static final ArchRule PACKAGES_DO_NOT_IMPORT_EACH_OTHER_IN_CIRCLES =
-            slices().matching("dev.sluice.(**)").should().beFreeOfCycles();
+    static final ArchRule PACKAGES_DO_NOT_IMPORT_EACH_OTHER_IN_CIRCLES = slices().matching("dev.sluice.(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(FORWARDERS, DescribedPredicate.alwaysTrue())
+            .ignoreDependency(RowFormat.class, RowReaders.class);
+
+    @ArchTest
+    static final ArchRule NOBODY_USES_A_DEPRECATED_FORWARDER = noClasses()
+            .that(not(FORWARDERS))
+            .should()
+            .dependOnClassesThat(FORWARDERS)
+            .orShould()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "is a deprecated method of RowFormat",
+                    access -> access.getTargetOwner().isEquivalentTo(RowFormat.class)
+                            && access.getTarget().isAnnotatedWith(Deprecated.class)))
+            .because("forwarders exist only for programs that were written against a release");
+
+    @ArchTest
+    static final ArchRule FILE_SET_PACKAGES_ARE_LAYERED = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("build")
+            .definedBy("dev.sluice.bulkload.build")
+            .layer("input")
+            .definedBy("dev.sluice.bulkload.input")
+            .layer("write")
+            .definedBy("dev.sluice.bulkload.write")
+            .layer("copy")
+            .definedBy("dev.sluice.bulkload.copy")
+            .layer("checkpoint")
+            .definedBy("dev.sluice.bulkload.checkpoint")
+            .whereLayer("build")
+            .mayNotAccessAnyLayer()
+            .whereLayer("input")
+            .mayOnlyAccessLayers("build")
+            .whereLayer("write")
+            .mayOnlyAccessLayers("build", "input")
+            .whereLayer("copy")
+            .mayOnlyAccessLayers("build", "write")
+            .whereLayer("checkpoint")
+            .mayOnlyAccessLayers("build", "write")
+            .ignoreDependency(FORWARDERS, DescribedPredicate.alwaysTrue())
+            .ignoreDependency(RowFormat.class, RowReaders.class);
+
+    @ArchTest
+    static final ArchRule REPLICA_PACKAGES_ARE_LAYERED = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("rpc")
+            .definedBy("dev.sluice.replica.rpc")
+            .layer("storage")
+            .definedBy("dev.sluice.replica.storage")
+            .layer("learn")
+            .definedBy("dev.sluice.replica.learn")
+            .layer("upkeep")
+            .definedBy("dev.sluice.replica.upkeep")
+            .layer("driver")
+            .definedBy("dev.sluice.replica.driver")
+            .layer("lifecycle")
+            .definedBy("dev.sluice.replica.lifecycle")
+            .whereLayer("rpc")
+            .mayNotAccessAnyLayer()
+            .whereLayer("storage")
+            .mayNotAccessAnyLayer()
+            .whereLayer("learn")
+            .mayOnlyAccessLayers("storage", "rpc")
+            .whereLayer("upkeep")
+            .mayOnlyAccessLayers("storage")
+            .whereLayer("driver")
+            .mayOnlyAccessLayers("learn", "upkeep", "storage", "rpc")
+            .whereLayer("lifecycle")
+            .mayOnlyAccessLayers("driver", "upkeep", "storage", "rpc");
 
     @ArchTest
     static final ArchRule PURE_CORES_READ_NO_CLOCK_AND_DO_NOT_SLEEP = noClasses()

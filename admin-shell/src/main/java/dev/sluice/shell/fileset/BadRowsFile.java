@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.bulkload.build.BadRow;
 import dev.sluice.bulkload.build.BadRowListener;
-import dev.sluice.bulkload.build.InputFiles;
+import dev.sluice.bulkload.input.RowReaders;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +51,7 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
             return;
         }
         for (Path input : inputs) {
-            Path read = input.equals(InputFiles.STANDARD_INPUT) ? STANDARD_INPUT : input;
+            Path read = input.equals(RowReaders.STANDARD_INPUT) ? STANDARD_INPUT : input;
             if (Files.exists(read) && Files.isSameFile(read, file)) {
                 throw new IOException("--bad-rows=" + file + ": is the input " + input + ": name another file");
             }

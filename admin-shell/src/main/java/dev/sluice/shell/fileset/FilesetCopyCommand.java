@@ -1,6 +1,6 @@
 package dev.sluice.shell.fileset;
 
-import dev.sluice.bulkload.build.FileSetCopier;
+import dev.sluice.bulkload.copy.FileSetCopier;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.StopSignal;

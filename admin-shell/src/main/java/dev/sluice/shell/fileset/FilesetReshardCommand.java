@@ -3,7 +3,7 @@ package dev.sluice.shell.fileset;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildResult;
-import dev.sluice.bulkload.build.FileSetResharder;
+import dev.sluice.bulkload.copy.FileSetResharder;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;

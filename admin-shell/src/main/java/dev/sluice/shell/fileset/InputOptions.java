@@ -1,10 +1,10 @@
 package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.InputFiles;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.RowReaders;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -102,7 +102,7 @@ final class InputOptions {
         if (badRows.isPresent()) {
             BadRowsFile.requireFree(badRows.get(), inputs);
         }
-        return new InputFiles(inputs, known, options, mayBeEmpty, badRows);
+        return RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
     }
 
     private Optional<RowFormat> format() {
@@ -110,11 +110,11 @@ final class InputOptions {
             return Optional.of(RowFormat.ofWord(format));
         }
         List<Path> untold = inputs.stream()
-                .filter(input -> !Files.isDirectory(input) && !RowFormat.isTold(input))
+                .filter(input -> !Files.isDirectory(input) && !RowReaders.hasFormatInName(input))
                 .toList();
         // Several may be pieces of one file, as they are in a directory: their content tells.
         if (untold.size() == 1 || untold.contains(Path.of("-"))) {
-            untold.forEach(RowFormat::ofName);
+            untold.forEach(RowReaders::formatOfName);
         }
         return Optional.empty();
     }

@@ -1,9 +1,9 @@
 package dev.sluice.dist.demo;
 
 import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.InputFiles;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.RowReaders;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +23,6 @@ record DemoInput(Path file, Columns columns, String name) {
     }
 
     RowSource open() throws IOException {
-        return new InputFiles(List.of(file), Optional.empty(), new ReadOptions(columns, true), false);
+        return RowReaders.openAll(List.of(file), Optional.empty(), new ReadOptions(columns, true), false);
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.build.BuildOptions;
-import dev.sluice.bulkload.build.FileSetBuilder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
@@ -13,6 +12,7 @@ import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;

@@ -8,14 +8,14 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.FileSetBuilder;
-import dev.sluice.bulkload.build.InputFiles;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
@@ -107,7 +107,7 @@ final class KilledMetaLeaderTest {
         BuildOptions options = BuildOptions.of(
                 new BulkLoadInfo(appId, APP, PARTITIONS), directory.resolve("build"), System.currentTimeMillis());
         try (RowSource source =
-                new InputFiles(List.of(file), Optional.empty(), new ReadOptions(Columns.DEFAULTS, true), false)) {
+                RowReaders.openAll(List.of(file), Optional.empty(), new ReadOptions(Columns.DEFAULTS, true), false)) {
             new FileSetBuilder(
                             LocalBlockStore.ofAbsolutePaths(),
                             new FileSetLocation(root.toString(), "here", APP),

@@ -6,13 +6,13 @@ import static dev.sluice.integration.process.ProcessCluster.bytes;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.build.BuildOptions;
-import dev.sluice.bulkload.build.FileSetBuilder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.build.BuildOptions;
-import dev.sluice.bulkload.build.FileSetBuilder;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;

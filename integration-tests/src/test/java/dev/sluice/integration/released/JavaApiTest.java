@@ -2,7 +2,7 @@ package dev.sluice.integration.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.bulkload.build.FileSetBuilder;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.wire.Blob;

@@ -1,6 +1,6 @@
 package dev.sluice.meta.checkpoint;
 
-import dev.sluice.bulkload.build.UploadedSet;
+import dev.sluice.bulkload.checkpoint.UploadedSet;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;

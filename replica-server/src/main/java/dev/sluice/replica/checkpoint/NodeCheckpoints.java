@@ -1,9 +1,9 @@
 package dev.sluice.replica.checkpoint;
 
 import dev.sluice.bulkload.build.PartitionSink;
-import dev.sluice.bulkload.build.PartitionUpload;
-import dev.sluice.bulkload.build.PartitionUpload.Parent;
 import dev.sluice.bulkload.build.UnfitParentException;
+import dev.sluice.bulkload.checkpoint.PartitionUpload;
+import dev.sluice.bulkload.checkpoint.PartitionUpload.Parent;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;

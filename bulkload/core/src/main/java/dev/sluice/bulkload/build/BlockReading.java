@@ -11,5 +11,5 @@ import java.util.concurrent.ExecutorService;
  * @param rowBytesMax largest row
  * @param nowWallMs now, for the expiry of rows with a time to live
  */
-record BlockReading(
+public record BlockReading(
         ExecutorService workers, int threads, int sliceBytes, int partitionCount, int rowBytesMax, long nowWallMs) {}

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 public final class BuildException extends Exception {
     private final List<BadRow> firstBadRows;
 
-    BuildException(long badRows, long badRowsMax, List<BadRow> firstBadRows) {
+    public BuildException(long badRows, long badRowsMax, List<BadRow> firstBadRows) {
         super(badRows + " bad rows, at most " + badRowsMax + " may be left out: "
                 + firstBadRows.stream().map(BadRow::toString).collect(Collectors.joining("; ")));
         this.firstBadRows = List.copyOf(firstBadRows);

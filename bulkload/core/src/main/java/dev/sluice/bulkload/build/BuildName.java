@@ -1,46 +1,15 @@
 package dev.sluice.bulkload.build;
 
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
-import java.util.Locale;
-import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-
 /**
- * What the names of a build's files begin with: when it began, and something that no other build has. So files of a build that
- * ended without a set, and without taking them back, can be told from those of one that is still at work.
+ * The unique prefix of the file names of a build.
+ *
+ * @deprecated use {@link dev.sluice.bulkload.write.BuildName}
  */
+@Deprecated
 public final class BuildName {
-    /** No build takes that long. */
-    private static final Duration LONGEST_BUILD = Duration.ofDays(2);
-
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT);
-    private static final Pattern FILE = Pattern.compile("([0-9]{8}T[0-9]{6}Z)-[0-9a-f]{8}-.*\\.sst");
-
     private BuildName() {}
 
-    /** A new one for a build that begins at that time. */
     public static String of(long nowWallMs) {
-        String time = TIME.format(Instant.ofEpochMilli(nowWallMs).atOffset(ZoneOffset.UTC));
-        return time + "-" + UUID.randomUUID().toString().substring(0, 8);
-    }
-
-    /** True for a file of a build that must have ended by now. */
-    static boolean isOfEndedBuild(String fileName, long nowWallMs) {
-        Matcher file = FILE.matcher(fileName);
-        if (!file.matches()) {
-            return false;
-        }
-        try {
-            Instant begin = LocalDateTime.parse(file.group(1), TIME).toInstant(ZoneOffset.UTC);
-            return begin.plus(LONGEST_BUILD).isBefore(Instant.ofEpochMilli(nowWallMs));
-        } catch (DateTimeParseException e) {
-            return false;
-        }
+        return dev.sluice.bulkload.write.BuildName.of(nowWallMs);
     }
 }

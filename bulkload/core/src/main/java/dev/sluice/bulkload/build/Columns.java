@@ -47,14 +47,4 @@ public record Columns(
                 sortKey != null,
                 ttlSeconds != null);
     }
-
-    /** Not by {@link #equals}, whose first call takes a tool 20 ms. */
-    boolean isDefault() {
-        return hashKey.equals(DEFAULTS.hashKey)
-                && sortKey.equals(DEFAULTS.sortKey)
-                && value.equals(DEFAULTS.value)
-                && ttlSeconds.equals(DEFAULTS.ttlSeconds)
-                && !isSortKeyRequired
-                && !isTtlRequired;
-    }
 }

@@ -2,63 +2,30 @@ package dev.sluice.bulkload.build;
 
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
-import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.fileset.SstFile;
-import dev.sluice.bulkload.rows.ChangedRows;
-import dev.sluice.bulkload.rows.MergeCursor;
-import dev.sluice.bulkload.sst.SstException;
-import dev.sluice.bulkload.sst.SstMerge;
-import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
-import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.Patience;
-import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.transfer.TransferThrottle;
-import dev.sluice.bulkload.verify.StoredFileVerifier;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the rows of one partition into a store, as files of a set that somebody else completes with {@link SetSwitch}. Several
- * may do so for the same partition: no two write files of the same name, and the digest of a manifest says whose they are.
+ * Uploads the sorted rows of one partition.
  *
- * <p>Beside the rows it writes their keys with digests of the values. By these a later upload finds the rows that have changed
- * since, and writes no others.
+ * @deprecated moved to {@link dev.sluice.bulkload.checkpoint.PartitionUpload}, which is internal. This class keeps working.
  */
+@Deprecated
 public final class PartitionUpload implements PartitionSink {
-    private final BlockStore store;
-    private final FileSetLocation location;
-    private final int partitionIndex;
-    private final Optional<Parent> parent;
-    private final Path directory;
-    private final String buildName;
-    private final Patience patience;
-    private final SetWriter set;
-    private final PartitionWriter.Target rows;
-    private final PartitionWriter.Target keys;
-    private ParentPartition kept = ParentPartition.NONE;
-    private @Nullable PartitionCopies keptCopies;
-    private @Nullable SstMerge keptKeys;
-    private @Nullable ChangedRows changed;
-    private long changedBytes;
-    private long rowCount;
-    private long rowBytes;
-    private boolean isKept;
+    private final PartitionSink delegate;
 
     /**
-     * An older set in the same store, with as many partitions.
+     * An older set in the same store, with the same number of partitions.
      *
-     * @param throttle for what is read of it
-     * @param loadedDigest of the partition's manifest, if the set is one that was loaded; empty if it is a checkpoint of the app
+     * @param loadedDigest of the partition's manifest if the set was loaded; empty if it is an app checkpoint
      */
     public record Parent(
             FileSetLocation location,
@@ -66,19 +33,17 @@ public final class PartitionUpload implements PartitionSink {
             Clock clock,
             StopSignal stop,
             Optional<String> loadedDigest) {
-        /** A checkpoint of the app. */
+        /** An app checkpoint. */
         public Parent(FileSetLocation location, TransferThrottle throttle, Clock clock, StopSignal stop) {
             this(location, throttle, clock, stop, Optional.empty());
         }
+
+        private dev.sluice.bulkload.checkpoint.PartitionUpload.Parent moved() {
+            return new dev.sluice.bulkload.checkpoint.PartitionUpload.Parent(
+                    location, throttle, clock, stop, loadedDigest);
+        }
     }
 
-    /**
-     * Begins a partition.
-     *
-     * @param parent whose rows are taken over without being written again; empty if all are written
-     * @param directory for the file that is being written
-     * @param nowWallMs part of the names of the files
-     */
     public PartitionUpload(
             BlockStore store,
             FileSetLocation location,
@@ -87,19 +52,10 @@ public final class PartitionUpload implements PartitionSink {
             Path directory,
             Patience patience,
             long nowWallMs) {
-        this.store = store;
-        this.location = location;
-        this.parent = parent;
-        this.partitionIndex = partitionIndex;
-        this.patience = patience;
-        this.buildName = BuildName.of(nowWallMs);
-        this.directory = directory.resolve(buildName);
-        this.set = new SetWriter(store, location, false, patience, nowWallMs);
-        this.rows = writer(buildName).open(partitionIndex);
-        this.keys = writer(buildName + "-keys").open(partitionIndex);
+        delegate = new dev.sluice.bulkload.checkpoint.PartitionUpload(
+                store, location, parent.map(Parent::moved), partitionIndex, directory, patience, nowWallMs);
     }
 
-    /** Begins a partition whose rows are all written. */
     public PartitionUpload(
             BlockStore store,
             FileSetLocation location,
@@ -107,143 +63,32 @@ public final class PartitionUpload implements PartitionSink {
             Path directory,
             Patience patience,
             long nowWallMs) {
-        this(store, location, Optional.empty(), partitionIndex, directory, patience, nowWallMs);
-    }
-
-    private PartitionWriter writer(String name) {
-        return new PartitionWriter(set, name, SstOptions.DEFAULTS, directory, new BuildMeter(progress -> {}));
+        delegate = new dev.sluice.bulkload.checkpoint.PartitionUpload(
+                store, location, partitionIndex, directory, patience, nowWallMs);
     }
 
     @Override
     public void begin(LongConsumer onTakenOver) throws IOException, StoppedException {
-        if (parent.isPresent()) {
-            takeOver(parent.get(), onTakenOver);
-        }
-    }
-
-    private void takeOver(Parent from, LongConsumer onTakenOver) throws IOException, StoppedException {
-        try {
-            kept = from.loadedDigest().isPresent()
-                    ? copyLoaded(from, from.loadedDigest().get(), onTakenOver)
-                    : linkCheckpoint(from, onTakenOver);
-        } catch (UnfitParentException e) {
-            throw e;
-        } catch (IOException | SourceException | RuntimeException e) {
-            from.stop().throwIfStopped();
-            throw new UnfitParentException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    private ParentPartition linkCheckpoint(Parent from, LongConsumer onTakenOver)
-            throws IOException, SourceException, StoppedException {
-        FileSetSource source = new FileSetSource(store, from.location());
-        ParentPartition found = ParentPartition.read(source, partitionIndex, patience);
-        ParentPartition linked = found.linked(buildName, (original, link) -> {
-            set.link(partitionIndex, link.name(), from.location().filePath(partitionIndex, original.name()));
-            verify(link, from, onTakenOver);
-        });
-        compareWith(found, source, from);
-        return linked;
-    }
-
-    /** Reads the link and not the original: in some stores the link is a copy, and a restore reads that copy. */
-    private void verify(SstFile link, Parent from, LongConsumer onRead) throws IOException {
-        StoredFileVerifier verifier = new StoredFileVerifier(from.throttle(), from.stop());
-        var unused = UploadedSet.read(patience, () -> {
-            try {
-                verifier.verify(new FileSetSource(store, location).partition(partitionIndex), link, onRead);
-            } catch (StoppedException e) {
-                throw SourceException.ofNode(location.directory(), new IOException("the checkpoint was stopped", e));
-            }
-            return link;
-        });
-    }
-
-    private ParentPartition copyLoaded(Parent from, String digest, LongConsumer onTakenOver)
-            throws IOException, SourceException, StoppedException {
-        FileSetSource own = new FileSetSource(store, location);
-        try (PartitionWriter.Target loadedKeys =
-                writer(buildName + "-loaded-keys").open(partitionIndex)) {
-            ParentPartition copied = new LoadedPartition(from, own, partitionIndex, patience, directory, onTakenOver)
-                    .copy(digest, set, buildName, loadedKeys);
-            compareWith(copied, own, from);
-            return copied;
-        }
-    }
-
-    private void compareWith(ParentPartition older, FileSetSource source, Parent from)
-            throws IOException, SourceException, StoppedException {
-        keptCopies = new PartitionCopies(
-                source, new LocalFileSystem(), directory.resolve("parent"), from.clock(), from.throttle());
-        keptKeys = older.keys(keptCopies, partitionIndex, from.stop());
-        changed = new ChangedRows(keptKeys, this::addChanged);
-    }
-
-    private void addChanged(byte[] key, byte[] value, byte[] digest) throws IOException {
-        rows.add(key, value);
-        keys.add(key, digest);
-        changedBytes += key.length + value.length;
-    }
-
-    private ChangedRows changed() throws IOException {
-        if (changed == null && parent.isEmpty()) {
-            changed = new ChangedRows(new MergeCursor(List.of()), this::addChanged);
-        }
-        return Objects.requireNonNull(changed, "it has not begun");
+        delegate.begin(onTakenOver);
     }
 
     @Override
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
-        rowCount++;
-        rowBytes += storedKey.length + storedValue.length;
-        try {
-            changed().add(storedKey, storedValue);
-        } catch (SstException e) {
-            throw new UnfitParentException(String.valueOf(e.getMessage()), e);
-        }
-        if (parent.isPresent()) {
-            kept.requireFewReplaced(changed().replacedBytes());
-            if (parent.get().loadedDigest().isPresent()) {
-                kept.requireLargerThan(changedBytes);
-            }
-        }
+        delegate.add(storedKey, storedValue);
     }
 
     @Override
     public Manifest finish() throws IOException {
-        try {
-            changed().finish();
-        } catch (SstException e) {
-            throw new UnfitParentException(String.valueOf(e.getMessage()), e);
-        }
-        List<SstFile> newFiles = rows.finish().files();
-        List<SstFile> newKeys = keys.finish().files();
-        Manifest manifest = kept.with(newFiles, changedBytes, newKeys, rowCount, rowBytes);
-        set.put(partitionIndex, manifest);
-        return manifest;
+        return delegate.finish();
     }
 
     @Override
     public void keep() {
-        isKept = true;
+        delegate.keep();
     }
 
     @Override
     public void close() throws IOException {
-        try {
-            if (keptKeys != null) {
-                keptKeys.close();
-            }
-            if (keptCopies != null) {
-                keptCopies.close();
-            }
-            rows.close();
-            keys.close();
-        } finally {
-            if (!isKept) {
-                set.giveUp();
-            }
-            new LocalFileSystem().deleteTree(directory);
-        }
+        delegate.close();
     }
 }

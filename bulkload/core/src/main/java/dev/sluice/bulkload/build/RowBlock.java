@@ -6,7 +6,7 @@ import dev.sluice.common.data.StoredValue;
 import java.util.Arrays;
 
 /** Rows that were read at once from one file, in their order, each with its partition. */
-final class RowBlock {
+public final class RowBlock {
     /** A value of that length or more stays in its file. */
     static final int VALUE_IN_FILE_BYTES_MIN = 512;
 
@@ -23,7 +23,7 @@ final class RowBlock {
     private int largestRowBytes;
 
     /** @param firstBytes how much its rows may take, more or less */
-    RowBlock(ValueFile file, int partitionCount, int firstBytes) {
+    public RowBlock(ValueFile file, int partitionCount, int firstBytes) {
         this.file = file;
         this.partitionCount = partitionCount;
         this.bytes = new byte[firstBytes];
@@ -34,7 +34,7 @@ final class RowBlock {
      *
      * @param place of the value in the file
      */
-    void add(
+    public void add(
             byte[] text,
             int hashKey,
             int hashKeyLength,
@@ -81,37 +81,37 @@ final class RowBlock {
     }
 
     /** Gives back the memory that it does not need. */
-    RowBlock trimmed() {
+    public RowBlock trimmed() {
         bytes = Arrays.copyOf(bytes, used);
         return this;
     }
 
-    ValueFile file() {
+    public ValueFile file() {
         return file;
     }
 
     /** Rows as {@link RowBytes} has them. */
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
-    int rows() {
+    public int rows() {
         return rows;
     }
 
-    int offset(int row) {
+    public int offset(int row) {
         return offsets[row];
     }
 
-    int partition(int row) {
+    public int partition(int row) {
         return partitions[row];
     }
 
-    long valueBytesInFile() {
+    public long valueBytesInFile() {
         return valueBytesInFile;
     }
 
-    int largestRowBytes() {
+    public int largestRowBytes() {
         return largestRowBytes;
     }
 }

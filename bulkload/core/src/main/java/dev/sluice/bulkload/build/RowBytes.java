@@ -1,11 +1,19 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.data.StoredValue;
+import java.io.IOException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
 /**
  * How a row lies in memory: the lengths of key and value, the key, and the value. In place of a long value there may be its expiry and
  * where its data stands in a {@link ValueFile}.
  */
-final class RowBytes {
-    static final int LENGTHS_BYTES = 2 * Integer.BYTES;
+public final class RowBytes {
+    /** The maximum size of a row, and of an input record. */
+    public static final int ROW_BYTES_MAX = 8 * 1024 * 1024;
+
+    public static final int LENGTHS_BYTES = 2 * Integer.BYTES;
 
     /** Of what stands for a value that is in a file. */
     static final int PLACE_BYTES = Integer.BYTES + Long.BYTES;
@@ -14,7 +22,7 @@ final class RowBytes {
 
     private RowBytes() {}
 
-    static void putLengths(byte[] block, int offset, int keyLength, int valueLength) {
+    public static void putLengths(byte[] block, int offset, int keyLength, int valueLength) {
         putInt(block, offset, keyLength);
         putInt(block, offset + Integer.BYTES, valueLength);
     }
@@ -27,28 +35,28 @@ final class RowBytes {
         putInt(block, offset + LENGTHS_BYTES + keyLength + 2 * Integer.BYTES, (int) place);
     }
 
-    static int keyLength(byte[] block, int offset) {
+    public static int keyLength(byte[] block, int offset) {
         return intAt(block, offset);
     }
 
-    static int valueLength(byte[] block, int offset) {
+    public static int valueLength(byte[] block, int offset) {
         return intAt(block, offset + Integer.BYTES) & ~IN_FILE;
     }
 
-    static boolean isInFile(byte[] block, int offset) {
+    public static boolean isInFile(byte[] block, int offset) {
         return intAt(block, offset + Integer.BYTES) < 0;
     }
 
-    static int expireTs(byte[] block, int offset) {
+    public static int expireTs(byte[] block, int offset) {
         return intAt(block, offset + LENGTHS_BYTES + keyLength(block, offset));
     }
 
-    static long place(byte[] block, int offset) {
+    public static long place(byte[] block, int offset) {
         return word(block, offset + LENGTHS_BYTES + keyLength(block, offset) + Integer.BYTES);
     }
 
     /** Eight bytes from there on, the first in front. */
-    static long word(byte[] block, int offset) {
+    public static long word(byte[] block, int offset) {
         return ((long) intAt(block, offset) << Integer.SIZE)
                 | Integer.toUnsignedLong(intAt(block, offset + Integer.BYTES));
     }
@@ -63,5 +71,23 @@ final class RowBytes {
         block[at + 1] = (byte) (number >>> 16);
         block[at + 2] = (byte) (number >>> 8);
         block[at + 3] = (byte) number;
+    }
+
+    /** The stored value of a row. */
+    public static byte[] value(byte[] block, int offset, @Nullable ValueFile file) throws IOException {
+        int length = valueLength(block, offset);
+        if (file != null && isInFile(block, offset)) {
+            byte[] value = new byte[length];
+            int expireTs = expireTs(block, offset);
+            if (expireTs != StoredValue.NEVER) {
+                // The header of any other row is zeros.
+                StoredValue.putHeader(value, 0, expireTs);
+            }
+            int header = StoredValue.HEADER_BYTES;
+            file.copy(place(block, offset), value, header, length - header);
+            return value;
+        }
+        int from = offset + LENGTHS_BYTES + keyLength(block, offset);
+        return Arrays.copyOfRange(block, from, from + length);
     }
 }

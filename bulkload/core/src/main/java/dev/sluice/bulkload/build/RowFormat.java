@@ -1,14 +1,13 @@
 package dev.sluice.bulkload.build;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.sluice.bulkload.input.RowReaders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.Map;
 
 /** A format of input files. How they are packed and encoded is told by their first bytes. */
+@SuppressWarnings("InlineMeSuggester") // Error Prone's annotations are not a dependency
 public enum RowFormat {
     /** Fields between commas; a field in double quotes may hold commas, line ends and doubled quotes. */
     CSV,
@@ -20,51 +19,6 @@ public enum RowFormat {
     POSTGRES,
     /** Apache Parquet, for which a reader has to be installed: {@code bin/sluice plugin parquet}. */
     PARQUET;
-
-    private static final Map<String, RowFormat> ENDS = Map.ofEntries(
-            Map.entry(".csv", CSV),
-            Map.entry(".tsv", TSV),
-            Map.entry(".tab", TSV),
-            Map.entry(".txt", TSV),
-            Map.entry(".json", JSON_LINES),
-            Map.entry(".jsonl", JSON_LINES),
-            Map.entry(".ndjson", JSON_LINES),
-            Map.entry(".parquet", PARQUET),
-            // Not readable, which their content says with what to do.
-            Map.entry(".xlsx", CSV),
-            Map.entry(".xls", CSV),
-            Map.entry(".ods", CSV),
-            Map.entry(".zip", CSV),
-            Map.entry(".tar", CSV),
-            Map.entry(".tgz", CSV));
-
-    /** The format that the file's name tells. Throws {@link IllegalArgumentException} if it tells none. */
-    public static RowFormat ofName(Path file) {
-        String name = Packing.withoutEnd(file.toString()).toLowerCase(Locale.ROOT);
-        for (Map.Entry<String, RowFormat> end : ENDS.entrySet()) {
-            if (name.endsWith(end.getKey())) {
-                return end.getValue();
-            }
-        }
-        throw new IllegalArgumentException(file
-                + ": the name does not tell the format, expected .csv, .tsv, .tab, .txt, .json, .jsonl, .ndjson or"
-                + " .parquet, all but the last also with .gz, .zst, .bz2 or .xz; or say --format");
-    }
-
-    /** True if the file's name tells a format. */
-    public static boolean isTold(Path file) {
-        String name = Packing.withoutEnd(file.getFileName().toString()).toLowerCase(Locale.ROOT);
-        return ENDS.keySet().stream().anyMatch(name::endsWith);
-    }
-
-    /** What the text itself tells: JSON begins with a bracket, and a table has its delimiters in the first line. */
-    static RowFormat ofContent(InputBytes text) throws IOException {
-        String head = new String(text.head(InputBytes.BUFFER_BYTES), UTF_8).strip();
-        if (head.startsWith("{") || head.startsWith("[")) {
-            return JSON_LINES;
-        }
-        return head.lines().findFirst().orElse("").contains("\t") ? TSV : CSV;
-    }
 
     /** From the word on a command line: {@code csv}, {@code tsv}, {@code jsonl}, {@code postgres} or {@code parquet}. */
     public static RowFormat ofWord(String word) {
@@ -81,61 +35,62 @@ public enum RowFormat {
     }
 
     /**
+     * The format that the file's name indicates.
+     *
+     * @deprecated use {@link RowReaders#formatOfName}
+     */
+    @Deprecated
+    public static RowFormat ofName(Path file) {
+        return RowReaders.formatOfName(file);
+    }
+
+    /**
+     * True if the file's name indicates a format.
+     *
+     * @deprecated use {@link RowReaders#hasFormatInName}
+     */
+    @Deprecated
+    public static boolean isTold(Path file) {
+        return RowReaders.hasFormatInName(file);
+    }
+
+    /**
      * Opens a file.
      *
-     * @param hasHeader true if a row has the names of the columns; JSON never has one
+     * @deprecated use {@link RowReaders#open(RowFormat, Path, ReadOptions)}
      */
+    @Deprecated
     public RowSource open(Path file, Columns columns, boolean hasHeader) throws IOException {
-        return open(file, new ReadOptions(columns, hasHeader));
+        return RowReaders.open(this, file, new ReadOptions(columns, hasHeader));
     }
 
-    /** Opens a file. */
+    /**
+     * Opens a file.
+     *
+     * @deprecated use {@link RowReaders#open(RowFormat, Path, ReadOptions)}
+     */
+    @Deprecated
     public RowSource open(Path file, ReadOptions options) throws IOException {
-        return this == PARQUET
-                ? new ParquetRows(file, options.columns())
-                : open(InputBytes.open(file, options.encoding()), options);
+        return RowReaders.open(this, file, options);
     }
 
     /**
-     * Reads rows of a stream, which is closed with them.
+     * Reads rows from a stream.
      *
-     * @param name for messages
+     * @deprecated use {@link RowReaders#open(RowFormat, InputStream, String, long, ReadOptions)}
      */
+    @Deprecated
     public RowSource open(InputStream in, String name, Columns columns, boolean hasHeader) throws IOException {
-        return open(in, name, 0, new ReadOptions(columns, hasHeader));
+        return RowReaders.open(this, in, name, 0, new ReadOptions(columns, hasHeader));
     }
 
     /**
-     * Reads rows of a stream, which is closed with them.
+     * Reads rows from a stream.
      *
-     * @param name for messages
-     * @param bytesTotal 0 if it is not known
+     * @deprecated use {@link RowReaders#open(RowFormat, InputStream, String, long, ReadOptions)}
      */
+    @Deprecated
     public RowSource open(InputStream in, String name, long bytesTotal, ReadOptions options) throws IOException {
-        if (this == PARQUET) {
-            in.close();
-            throw new IOException(name + ": Parquet is read from files only, as it has to be read from its end");
-        }
-        return open(InputBytes.open(in, name, bytesTotal, options.encoding()), options);
-    }
-
-    /** Opens a file whose name tells this format, which may not be the whole truth. */
-    RowSource openAsNamed(Path file, ReadOptions options) throws IOException {
-        return this == PARQUET
-                ? open(file, options)
-                : openAsGuessed(InputBytes.open(file, options.encoding()), options);
-    }
-
-    /** Reads rows of a text that nobody has said to be in this format. */
-    RowSource openAsGuessed(InputBytes in, ReadOptions options) {
-        return open(in, false, options);
-    }
-
-    RowSource open(InputBytes in, ReadOptions options) {
-        return open(in, true, options);
-    }
-
-    private RowSource open(InputBytes in, boolean isSure, ReadOptions options) {
-        return this == JSON_LINES ? new JsonRows(in, options) : new DelimitedRows(in, this, isSure, options);
+        return RowReaders.open(this, in, name, bytesTotal, options);
     }
 }

@@ -11,7 +11,7 @@ public final class UnfitParentException extends IOException {
         super(message);
     }
 
-    UnfitParentException(String message, Exception cause) {
+    public UnfitParentException(String message, Exception cause) {
         super(message, cause);
     }
 }

@@ -3,193 +3,45 @@ package dev.sluice.bulkload.build;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
-import dev.sluice.bulkload.fileset.Origin;
-import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.store.BlockStore;
-import dev.sluice.bulkload.store.BlockStoreException;
-import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.Patience;
-import dev.sluice.bulkload.work.ParallelFiles;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
- * A set in a directory of its own, whose partitions are brought by {@link PartitionUpload}s. It is there once {@link #complete} has
- * written the description, and does not change from then on.
+ * Completes or deletes a file set whose partitions were uploaded separately.
  *
- * <p>Each manifest lies there twice: the description names it by its digest, and readers that know no digests look for it in its
- * place. So two that complete the same set at once do no harm to readers that look at digests, as Sluice does.
+ * @deprecated moved to {@link dev.sluice.bulkload.checkpoint.UploadedSet}, which is internal. This class keeps working.
  */
+@Deprecated
 public final class UploadedSet {
-    private final FileSetLocation location;
-    private final String clusterId;
-    private final FileSetSource source;
-    private final Patience patience;
-    private final SmallFiles files;
-    /** One that is not empty stays, and is not waited for. */
-    private final SmallFiles directories;
+    private final dev.sluice.bulkload.checkpoint.UploadedSet delegate;
 
-    /** The set of that place, whatever is there of it yet. */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience) {
-        this(store, location, patience, "");
+        delegate = new dev.sluice.bulkload.checkpoint.UploadedSet(store, location, patience);
     }
 
-    /**
-     * The same for a cluster that writes it. Another one may have begun in the same millisecond, and so in the same place: what that has
-     * completed is neither taken for this one's, nor deleted.
-     */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience, String clusterId) {
-        this.clusterId = clusterId;
-        this.location = location;
-        this.source = new FileSetSource(store, location);
-        this.patience = patience;
-        this.files = new SmallFiles(store, false, patience);
-        this.directories = new SmallFiles(store, false, new Patience(0, ms -> {}));
+        delegate = new dev.sluice.bulkload.checkpoint.UploadedSet(store, location, patience, clusterId);
     }
 
-    interface Read<T> {
-        T read() throws SourceException;
-    }
-
-    private <T> T read(Read<T> read) throws IOException {
-        return read(patience, read);
-    }
-
-    /** Reads a part of a set, and again while the store fails in ways that may go away. */
-    static <T> T read(Patience patience, Read<T> read) throws IOException {
-        return patience.call(() -> {
-            try {
-                return read.read();
-            } catch (SourceException e) {
-                throw e.getCause() instanceof BlockStoreException failure
-                        ? failure
-                        : new IOException(e.getMessage(), e);
-            }
-        });
-    }
-
-    /**
-     * Makes the partitions a set, unless somebody has done so already; returns the manifests that it has.
-     *
-     * @param info without digests
-     * @param digests of the manifests, by partition
-     */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests) throws IOException {
-        return complete(info, digests, 0);
+        return delegate.complete(info, digests);
     }
 
-    /** The same for a checkpoint that goes on from that one. */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests, long parentEpoch) throws IOException {
-        if (!isThere()) {
-            List<Manifest> manifests = readAll(digests);
-            ParallelFiles.forEach(
-                    IntStream.range(0, manifests.size()).boxed().toList(),
-                    i -> files.put(location.manifestPath(i), manifests.get(i).toJson()));
-            try {
-                files.putNew(
-                        location.infoPath(), info.withManifests(manifests).toJson(new Origin(clusterId, parentEpoch)));
-            } catch (IOException e) {
-                // The answer may have been lost, or somebody else was first.
-                if (!isThere()) {
-                    throw e;
-                }
-            }
-        }
-        if (isOfAnotherCluster()) {
-            throw new IOException(source.store().describe(location.directory())
-                    + " is a checkpoint of another cluster: give each cluster a directory of its own");
-        }
-        List<Manifest> there = readAll(read(source::readInfo).manifestDigests());
-        requireFiles(there);
-        return there;
+        return delegate.complete(info, digests, parentEpoch);
     }
 
-    /** Somebody may have deleted them meanwhile, because the set was given up. */
-    private void requireFiles(List<Manifest> manifests) throws IOException {
-        for (int i = 0; i < manifests.size(); i++) {
-            String path = location.partitionPath(i);
-            List<String> names = patience.call(() -> source.store().list(path));
-            for (SstFile file : manifests.get(i).allFiles()) {
-                if (!names.contains(file.name().value())) {
-                    files.delete(location.infoPath());
-                    throw new IOException(source.store().describe(path) + "/" + file.name() + ": is gone");
-                }
-            }
-        }
-    }
-
-    private boolean isOfAnotherCluster() throws IOException {
-        if (clusterId.isEmpty() || !isThere()) {
-            return false;
-        }
-        String writer = read(source::readOrigin).clusterId();
-        return !writer.isEmpty() && !writer.equals(clusterId);
-    }
-
-    private boolean isThere() throws IOException {
-        return patience.call(() -> source.store().list(location.directory())).contains(FileSetLocation.INFO_NAME);
-    }
-
-    private List<Manifest> readAll(List<String> digests) throws IOException {
-        Manifest[] manifests = new Manifest[digests.size()];
-        ParallelFiles.forEach(
-                IntStream.range(0, digests.size()).boxed().toList(),
-                i -> manifests[i] = read(() -> source.partition(i).readManifest(digests.get(i))));
-        return List.of(manifests);
-    }
-
-    /** Deletes what is needless, once nobody completes it any more: all, or what others wrote for the partitions of a set that is there. */
     public void tidy() throws IOException {
-        if (isThere()) {
-            deleteNeedless();
-        } else {
-            delete();
-        }
+        delegate.tidy();
     }
 
-    /** Deletes what others wrote for the same partitions. The set must be complete. */
     public void deleteNeedless() throws IOException {
-        List<String> digests = read(source::readInfo).manifestDigests();
-        List<Manifest> manifests = readAll(digests);
-        ParallelFiles.forEach(IntStream.range(0, digests.size()).boxed().toList(), i -> {
-            Set<String> needed =
-                    new HashSet<>(Set.of(FileSetLocation.MANIFEST_NAME, FileSetLocation.manifestName(digests.get(i))));
-            for (SstFile file : manifests.get(i).allFiles()) {
-                needed.add(file.name().value());
-            }
-            deleteAllBut(i, needed);
-        });
+        delegate.deleteNeedless();
     }
 
-    /** Deletes all that is there, the description first; of another cluster's set only what is needless. */
     public void delete() throws IOException {
-        if (isOfAnotherCluster()) {
-            deleteNeedless();
-            return;
-        }
-        files.delete(location.infoPath());
-        List<Integer> partitions = patience.call(() -> source.store().list(location.directory())).stream()
-                .filter(name -> name.matches("0|[1-9][0-9]{0,8}"))
-                .map(Integer::valueOf)
-                .toList();
-        ParallelFiles.forEach(partitions, i -> {
-            deleteAllBut(i, Set.of());
-            directories.deleteQuietly(location.partitionPath(i));
-        });
-        directories.deleteQuietly(location.directory());
-        directories.deleteQuietly(
-                location.directory().substring(0, location.directory().lastIndexOf('/')));
-    }
-
-    private void deleteAllBut(int partition, Set<String> needed) throws IOException {
-        for (String name : patience.call(() -> source.store().list(location.partitionPath(partition)))) {
-            if (!needed.contains(name)) {
-                files.deleteQuietly(location.partitionPath(partition) + "/" + name);
-            }
-        }
+        delegate.delete();
     }
 }

@@ -15,7 +15,7 @@ import java.util.List;
  * An input file out of which long values are read only when they are written, in the order of their keys. Whoever needs it holds it; it is
  * closed when nobody does. Held and let go by one thread, read by several.
  */
-final class ValueFile implements AutoCloseable {
+public final class ValueFile implements AutoCloseable {
     /** A mapping has less than 2 GiB. */
     private static final int MAPPED_BYTES = 1 << 30;
 
@@ -31,7 +31,7 @@ final class ValueFile implements AutoCloseable {
         this.attributes = attributes;
     }
 
-    static ValueFile open(Path path) throws IOException {
+    public static ValueFile open(Path path) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         ValueFile file = new ValueFile(path, channel, Files.readAttributes(path, BasicFileAttributes.class));
         try {
@@ -47,17 +47,17 @@ final class ValueFile implements AutoCloseable {
     }
 
     /** Holds it for one more. */
-    ValueFile hold() {
+    public ValueFile hold() {
         holders++;
         return this;
     }
 
-    long size() {
+    public long size() {
         return attributes.size();
     }
 
     /** Reads so many bytes, which must be there. */
-    void read(long place, byte[] target, int offset, int length) throws IOException {
+    public void read(long place, byte[] target, int offset, int length) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(target, offset, length);
         while (buffer.hasRemaining()) {
             if (channel.read(buffer, place + length - buffer.remaining()) < 0) {
@@ -70,7 +70,7 @@ final class ValueFile implements AutoCloseable {
      * Does the same for a few bytes anywhere in the file: to ask the system for them costs more than to copy them. If the file has become
      * shorter Java throws an {@link InternalError}, here or a little later in the same thread.
      */
-    void copy(long place, byte[] target, int offset, int length) {
+    public void copy(long place, byte[] target, int offset, int length) {
         int copied = 0;
         while (copied < length) {
             MappedByteBuffer part = mapped.get((int) ((place + copied) / MAPPED_BYTES));
@@ -82,7 +82,7 @@ final class ValueFile implements AutoCloseable {
     }
 
     /** Throws if somebody has written to the file since it was opened. One that was taken away is still open here, and as it was. */
-    void requireSame() throws IOException {
+    public void requireSame() throws IOException {
         if (channel.size() != size()) {
             throw changed();
         }

@@ -1,8 +1,8 @@
 /**
- * Makes file sets out of rows.
+ * The rows, options, results and exceptions that {@code input}, {@code write}, {@code copy} and {@code checkpoint} share.
+ * The deprecated classes and methods here forward to those packages, for programs that were written against a release.
  *
- * <p>The input may be many times larger than memory: rows are sorted in runs on the disk and merged. Memory, open files
- * and bad rows are bounded by options, and kept.
+ * <p>Read {@link dev.sluice.bulkload.build.RowSource} first.
  */
 @NullMarked
 package dev.sluice.bulkload.build;

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.InputFiles;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.RowReaders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ class ParquetTest {
     private static List<String> read(Path input, Columns columns) throws IOException, BadRowException {
         List<String> found = new ArrayList<>();
         ReadOptions options = new ReadOptions(columns, true);
-        try (RowSource rows = new InputFiles(List.of(input), Optional.empty(), options, false)) {
+        try (RowSource rows = RowReaders.openAll(List.of(input), Optional.empty(), options, false)) {
             for (Row row = rows.next(); row != null; row = rows.next()) {
                 found.add(text(row.hashKey()) + "|" + text(row.sortKey()) + "|" + text(row.value()) + "|"
                         + row.ttlSeconds());
@@ -164,7 +164,7 @@ class ParquetTest {
 
     private static String badRow(Path input, Columns columns) throws IOException {
         ReadOptions options = new ReadOptions(columns, true);
-        try (RowSource rows = new InputFiles(List.of(input), Optional.empty(), options, false)) {
+        try (RowSource rows = RowReaders.openAll(List.of(input), Optional.empty(), options, false)) {
             assertThatThrownBy(rows::next).isInstanceOf(BadRowException.class);
             return text(rows.lastText());
         }

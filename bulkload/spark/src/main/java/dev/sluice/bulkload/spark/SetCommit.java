@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.spark;
 
-import dev.sluice.bulkload.build.SetSwitch;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SetSignature;
@@ -8,6 +7,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.SetSwitch;
 import java.io.IOException;
 import java.security.PrivateKey;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.spark;
 
-import dev.sluice.bulkload.build.BuildName;
+import dev.sluice.bulkload.write.BuildName;
 import java.io.IOException;
 import java.security.PrivateKey;
 import java.util.HashMap;

@@ -1,0 +1,153 @@
+package dev.sluice.bulkload.checkpoint;
+
+import dev.sluice.bulkload.build.UnfitParentException;
+import dev.sluice.bulkload.fileset.Layer;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFacts;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.write.PartitionWriter;
+import dev.sluice.bulkload.write.SetWriter;
+import dev.sluice.bulkload.write.SmallFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.zip.CRC32C;
+
+/**
+ * Makes the files that a load has brought into a partition the first layer of a checkpoint in the same store.
+ *
+ * <p>They are somebody else's, who may write into them at any time. So they are copied and never linked, and it is the copies that
+ * are read, one at a time: for their checksums, and for the digests of their rows.
+ */
+final class LoadedPartition {
+    /** One lies on the server's disk while it is read. */
+    private static final long FILE_BYTES_MAX = 1L << 30;
+
+    /** With the facts of many more, a manifest could be too large to be read. */
+    private static final int FILES_MAX = 2_000;
+
+    private static final int BUFFER_BYTES = 64 * 1024;
+
+    private final PartitionUpload.Parent loaded;
+    private final FileSetSource checkpoint;
+    private final int partitionIndex;
+    private final Patience patience;
+    private final Path directory;
+    private final LongConsumer onTakenOver;
+
+    /**
+     * Nothing is copied yet.
+     *
+     * @param directory for the file that is being read
+     * @param onTakenOver hears of bytes as they are checked
+     */
+    LoadedPartition(
+            PartitionUpload.Parent loaded,
+            FileSetSource checkpoint,
+            int partitionIndex,
+            Patience patience,
+            Path directory,
+            LongConsumer onTakenOver) {
+        this.loaded = loaded;
+        this.checkpoint = checkpoint;
+        this.partitionIndex = partitionIndex;
+        this.patience = patience;
+        this.directory = directory;
+        this.onTakenOver = onTakenOver;
+    }
+
+    /**
+     * Returns the layer once all of it is in the checkpoint's place.
+     *
+     * @param digest of the manifest that was loaded
+     * @param keys takes the key of each row with the digest of its value
+     */
+    ParentPartition copy(String digest, SetWriter set, String buildName, PartitionWriter.Target keys)
+            throws IOException, SourceException, StoppedException {
+        if (!checkpoint.store().copiesByItself()) {
+            throw new UnfitParentException("the store does not copy files by itself");
+        }
+        PartitionSource source = new FileSetSource(checkpoint.store(), loaded.location()).partition(partitionIndex);
+        LoadedRows rows = new LoadedRows(keys, loaded.stop());
+        List<SstFile> copies = new ArrayList<>();
+        Path local = Files.createDirectories(directory).resolve("loaded.sst");
+        for (SstFile file : fitFiles(source, digest)) {
+            SstFileName name =
+                    new SstFileName(String.format(Locale.ROOT, "%s-loaded-%05d.sst", buildName, copies.size() + 1));
+            SstFile copy = new SstFile(name, file.size(), file.md5());
+            set.copy(partitionIndex, source.filePath(file), copy);
+            int crc32c = fetch(copy, file.name(), local);
+            SstFacts facts = rows.read(file.name(), local).withCrc32c(crc32c);
+            copies.add(new SstFile(name, file.size(), file.md5(), Optional.of(facts)));
+            Files.delete(local);
+        }
+        return ParentPartition.of(
+                copies, new Layer(copies.size(), rows.bytes(), keys.finish().files()));
+    }
+
+    /** Of a checkpoint that was restored only the first layer: what the others have becomes one, with all that has changed since. */
+    private List<SstFile> fitFiles(PartitionSource source, String digest) throws IOException {
+        Manifest manifest = UploadedSet.read(patience, () -> source.readManifest(digest));
+        List<SstFile> files = manifest.layers().isEmpty()
+                ? manifest.files()
+                : manifest.files().subList(0, manifest.layers().get(0).files());
+        if (files.isEmpty()) {
+            throw new UnfitParentException("it has no rows of this partition");
+        }
+        if (files.size() > FILES_MAX) {
+            throw new UnfitParentException("it has " + files.size() + " files, expected at most " + FILES_MAX);
+        }
+        for (SstFile file : files) {
+            if (!file.hasMd5()) {
+                throw new UnfitParentException(file.name() + " has no md5 that would tell whether it has changed");
+            }
+            if (file.size() > FILE_BYTES_MAX) {
+                throw new UnfitParentException(
+                        file.name() + " has " + file.size() + " bytes, expected at most " + FILE_BYTES_MAX);
+            }
+        }
+        return UploadedSet.read(patience, () -> {
+            source.checkSizes(new Manifest(files));
+            return files;
+        });
+    }
+
+    /** Returns its CRC32C; fails unless it is the file that was loaded. */
+    private int fetch(SstFile copy, SstFileName original, Path local) throws IOException, StoppedException {
+        MessageDigest md5 = SmallFiles.newMd5();
+        CRC32C crc = new CRC32C();
+        byte[] buffer = new byte[BUFFER_BYTES];
+        // One byte more shows a file that has grown.
+        try (InputStream in = checkpoint.partition(partitionIndex).open(copy, 0, copy.size() + 1);
+                OutputStream out = Files.newOutputStream(local)) {
+            int read;
+            while ((read = in.readNBytes(buffer, 0, buffer.length)) > 0) {
+                loaded.throttle().acquire(read, loaded.stop());
+                md5.update(buffer, 0, read);
+                crc.update(buffer, 0, read);
+                out.write(buffer, 0, read);
+                onTakenOver.accept(read);
+            }
+        }
+        String found = HexFormat.of().formatHex(md5.digest());
+        if (!found.equals(copy.md5())) {
+            throw new UnfitParentException(original + " has changed: expected md5 " + copy.md5() + ", found " + found);
+        }
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,68 @@
+package dev.sluice.bulkload.copy;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.write.BuildName;
+import dev.sluice.bulkload.write.FileSetBuilder;
+import dev.sluice.bulkload.write.SetWriter;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * Copies a set within its store, by the same rules as {@link FileSetBuilder}: the copy has file names of its own, and takes the place
+ * of an older set in one step. A signature is not copied, as it is of the old names.
+ */
+public final class FileSetCopier {
+    private final FileSetSource from;
+    private final FileSetLocation location;
+
+    /** @param location of the copy, in the same store */
+    public FileSetCopier(FileSetSource from, FileSetLocation location) {
+        this.from = from;
+        this.location = location;
+    }
+
+    /** Returns what the copy has. The listener hears of the bytes of each file. */
+    public List<Manifest> copy(StopSignal stop, LongConsumer onCopied)
+            throws SourceException, IOException, StoppedException {
+        FileSetSource.Description described = from.readAll();
+        long nowWallMs = System.currentTimeMillis();
+        SetWriter set = new SetWriter(from.store(), location, false, new Patience(from.store(), stop), nowWallMs);
+        String copyName = BuildName.of(nowWallMs);
+        boolean isComplete = false;
+        try {
+            List<Manifest> manifests = new ArrayList<>();
+            for (int i = 0; i < described.manifests().size(); i++) {
+                Manifest manifest = described.manifests().get(i);
+                Manifest copied =
+                        manifest.renamed(number -> new SstFileName("%s-%05d.sst".formatted(copyName, number)));
+                Iterator<SstFile> targets = copied.allFiles().iterator();
+                for (SstFile file : manifest.allFiles()) {
+                    stop.throwIfStopped();
+                    set.copy(i, from.location().filePath(i, file.name()), targets.next());
+                    onCopied.accept(file.size());
+                }
+                manifests.add(copied);
+            }
+            BulkLoadInfo info = described.info();
+            set.commit(info.withManifests(manifests), manifests);
+            isComplete = true;
+            return manifests;
+        } finally {
+            if (!isComplete) {
+                set.giveUp();
+            }
+        }
+    }
+}

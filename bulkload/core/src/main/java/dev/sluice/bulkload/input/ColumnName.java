@@ -1,0 +1,38 @@
+package dev.sluice.bulkload.input;
+
+/** Names of columns and members, as people vary them. */
+final class ColumnName {
+    private static final int CHARACTERS_SHOWN_MAX = 40;
+
+    private ColumnName() {}
+
+    /** True if the names differ in nothing but capitals, spaces, hyphens and underscores. */
+    static boolean isSimilar(String one, String other) {
+        int i = 0;
+        int j = 0;
+        while (true) {
+            i = skipSeparators(one, i);
+            j = skipSeparators(other, j);
+            if (i == one.length() || j == other.length()) {
+                return i == one.length() && j == other.length();
+            }
+            if (Character.toLowerCase(one.charAt(i++)) != Character.toLowerCase(other.charAt(j++))) {
+                return false;
+            }
+        }
+    }
+
+    /** The name as a message has it: short, and without what a terminal would obey. */
+    static String shown(String name) {
+        String shown = name.length() <= CHARACTERS_SHOWN_MAX ? name : name.substring(0, CHARACTERS_SHOWN_MAX) + "…";
+        return shown.replaceAll("\\p{Cntrl}", "?");
+    }
+
+    private static int skipSeparators(String name, int from) {
+        int at = from;
+        while (at < name.length() && " _-\u00a0".indexOf(name.charAt(at)) >= 0) {
+            at++;
+        }
+        return at;
+    }
+}

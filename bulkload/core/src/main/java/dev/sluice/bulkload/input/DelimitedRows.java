@@ -1,0 +1,356 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.ValueFile;
+import dev.sluice.common.view.Count;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Rows of a table. All have as many fields as the first. What is blank, and a header that comes again, is no row. */
+final class DelimitedRows implements BlockSource {
+    private static final byte[] EMPTY = new byte[0];
+
+    private static final String BLANK_BEFORE_QUOTE =
+            " has a blank before its quote: say --skip-blanks, or --no-skip-blanks if both are text";
+
+    /** A quote that is open for longer is taken for text. */
+    private static final int LINES_OF_QUOTE_MAX = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DelimitedRows.class);
+
+    private final InputBytes in;
+    private final RowFormat format;
+    private final boolean isSure;
+    private final ReadOptions options;
+    private byte[][] header = new byte[0][];
+    private @Nullable RecordReader records;
+    private @Nullable TableForm form;
+    /** Of a quote that opened the last column of an earlier row, where nobody knows whether quotes are text; 0 if there is none. */
+    private long openQuoteLine;
+
+    private @Nullable TableSlices slices;
+    /** Up to there lines are read one by one. */
+    private long slowUntil;
+    /** Where the next line begins if it is not where the reader stands; -1 if it is. */
+    private long placeBehindBlocks = -1;
+
+    private long linesBehindBlocks;
+
+    /** @param isSure false if the format was only taken from the file's name or content */
+    DelimitedRows(InputBytes in, RowFormat format, boolean isSure, ReadOptions options) {
+        this.isSure = isSure;
+        this.in = in;
+        this.format = format;
+        this.options = options;
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        TableForm known = form == null ? begin() : form;
+        RecordReader reader = records;
+        if (known == null || reader == null) {
+            return null;
+        }
+        if (placeBehindBlocks >= 0) {
+            reader.moveTo(placeBehindBlocks, linesBehindBlocks);
+            placeBehindBlocks = -1;
+        }
+        do {
+            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && reader.isSame(CopyText.END))) {
+                return null;
+            }
+        } while (isNoRow(reader, known));
+        if (reader.fieldCount() != known.columnCount()) {
+            requireNoOpenQuote(reader, known);
+            throw new BadRowException(
+                    line(),
+                    Count.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                            + " as in the first row" + reader.extent() + adviceOnQuotes(reader));
+        }
+        followQuote(reader);
+        if (line() == known.unitsLine()) {
+            throw new BadRowException(
+                    line(),
+                    "has units or lines for the columns above it, as it seems, and no row: take it away, or say"
+                            + " --max-errors=1 to leave it out; if it is a row, put it further down");
+        }
+        ColumnPlaces places = known.places();
+        return TextRow.of(
+                line(),
+                field(reader, places.hashKey()),
+                field(reader, places.sortKey()),
+                field(reader, places.value()),
+                places.ttl() == ColumnPlaces.NONE ? "" : new String(field(reader, places.ttl()), UTF_8));
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        TableForm known = form;
+        RecordReader reader = records;
+        if (known == null || reader == null || openQuoteLine > 0) {
+            return null;
+        }
+        long place = placeBehindBlocks < 0 ? in.place() : placeBehindBlocks;
+        if (place < slowUntil) {
+            return null;
+        }
+        TableSlices table = slices == null ? openSlices(known, reading, place) : slices;
+        slices = table;
+        TableSlices.Slice slice = table == null ? null : table.next(place + in.markBytes());
+        if (slice == null) {
+            slowUntil = Long.MAX_VALUE;
+            return null;
+        }
+        boolean isAsExpected = slice.begin() == place + in.markBytes();
+        slowUntil = isAsExpected && slice.end() == slice.stop() ? 0 : slice.stop() - in.markBytes();
+        if (!isAsExpected || slice.end() == slice.begin()) {
+            return null;
+        }
+        linesBehindBlocks = slice.lineCount() + (placeBehindBlocks < 0 ? reader.linesRead() : linesBehindBlocks);
+        placeBehindBlocks = slice.end() - in.markBytes();
+        return slice.rows();
+    }
+
+    private @Nullable TableSlices openSlices(TableForm known, BlockReading reading, long place) throws IOException {
+        Optional<Path> file = in.textFile();
+        // A pipe cannot be opened twice.
+        if (file.isEmpty() || !Files.isRegularFile(file.get()) || !PlainLines.canRead(known) || place == 0) {
+            return null;
+        }
+        PlainLines lines = new PlainLines(known, header, format == RowFormat.POSTGRES || options.hasBytea(), reading);
+        ValueFile opened;
+        try {
+            opened = ValueFile.open(file.get());
+        } catch (IOException e) {
+            LOG.debug("{}: is read line by line, as its file system cannot map it", file.get(), e);
+            return null;
+        }
+        return new TableSlices(opened, known.records().lineEnd(), lines, reading, place + in.markBytes());
+    }
+
+    @Override
+    public long line() {
+        return records == null ? 0 : records.line();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return records == null ? EMPTY : records.raw();
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        in.requireUndamaged();
+    }
+
+    @Override
+    public long bytesRead() {
+        return placeBehindBlocks < 0 ? in.bytesRead() : placeBehindBlocks + in.markBytes();
+    }
+
+    @Override
+    public long bytesTotal() {
+        return in.bytesTotal();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (slices != null) {
+            slices.close();
+        }
+        in.close();
+    }
+
+    private boolean hasNext(RecordReader reader, TableForm known) throws IOException, BadRowException {
+        boolean hasNext;
+        try {
+            hasNext = reader.next();
+        } catch (BadRowException e) {
+            requireOneRow(reader, known);
+            throw e;
+        }
+        requireOneRow(reader, known);
+        return hasNext;
+    }
+
+    /** Good rows would be lost where two quotes that are slips look like those of one field. */
+    private void requireOneRow(RecordReader reader, TableForm known) throws IOException {
+        if (options.hasQuotes().isEmpty() && reader.mayHoldRows(known.columnCount())) {
+            in.requireUndamaged();
+            throw new IOException(in.name() + ": line " + reader.line() + ": a quote makes one row of all up to line "
+                    + reader.lastLine() + ", which look like rows of their own: mend the quotes on both lines, or say"
+                    + " --quotes if it is one row, or --no-quotes if quotes are text");
+        }
+    }
+
+    private boolean isNoRow(RecordReader reader, TableForm known) {
+        return (known.columnCount() > 1 && reader.isBlank()) || (header.length > 0 && reader.hasFields(header));
+    }
+
+    /** The last column of an earlier row may go on here, and that row has been given away without it. */
+    private void requireNoOpenQuote(RecordReader reader, TableForm known) throws IOException {
+        if (openQuoteLine > 0) {
+            in.requireUndamaged();
+            throw new IOException(in.name() + ": line " + openQuoteLine
+                    + ": the last column begins with a double quote that is not closed there, and line " + line()
+                    + " has " + Count.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                    + ": say --quotes if quotes are around fields, which may have several lines then, or --no-quotes if"
+                    + " they are text");
+        }
+    }
+
+    private void followQuote(RecordReader reader) {
+        if (!isUnsureOfQuotes()) {
+            return;
+        }
+        if (reader.isQuoteOpen()) {
+            openQuoteLine = line();
+        } else if (openQuoteLine > 0 && (line() - openQuoteLine > LINES_OF_QUOTE_MAX || reader.hasQuote())) {
+            openQuoteLine = 0;
+        }
+    }
+
+    /** Between quotes that a program put around a field, a tab or a line end does not end it. */
+    private String adviceOnQuotes(RecordReader reader) {
+        for (int i = 0; i < reader.fieldCount(); i++) {
+            if (hasBlankBeforeQuote(reader, i)) {
+                return "; column " + (i + 1) + BLANK_BEFORE_QUOTE;
+            }
+        }
+        if (isUnsureOfQuotes()) {
+            for (int i = 0; i < reader.fieldCount(); i++) {
+                byte[] field = reader.field(i);
+                if (field.length > 0 && field[0] == '"') {
+                    return "; column " + (i + 1)
+                            + " begins with a double quote: say --quotes if quotes are around fields";
+                }
+            }
+        }
+        return "";
+    }
+
+    /** Nobody has said it, and the first rows have none around fields. */
+    private boolean isUnsureOfQuotes() {
+        return format == RowFormat.TSV
+                && options.hasQuotes().isEmpty()
+                && form != null
+                && !form.records().hasQuotes();
+    }
+
+    private byte[] field(RecordReader reader, int place) throws BadRowException {
+        if (place == ColumnPlaces.WHOLE_ROW) {
+            return reader.raw();
+        }
+        if (place == ColumnPlaces.NONE) {
+            return EMPTY;
+        }
+        byte[] field = reader.field(place);
+        if (hasBlankBeforeQuote(reader, place)) {
+            throw new BadRowException(line(), "column " + (place + 1) + BLANK_BEFORE_QUOTE);
+        }
+        if (format == RowFormat.POSTGRES) {
+            byte[] decoded = CopyText.decode(field);
+            return options.hasByteaAsText() ? decoded : CopyText.bytea(decoded, line());
+        }
+        if (!isSure && CopyText.isNothing(field)) {
+            requireText(reader, place);
+        }
+        if (format == RowFormat.TSV) {
+            requireClear(field);
+        }
+        return options.hasBytea() ? CopyText.bytea(field, line()) : field;
+    }
+
+    /** Programs that put quotes around fields also put them around a field with a quote in it, so this is none of those. */
+    private boolean hasBlankBeforeQuote(RecordReader reader, int place) {
+        if (options.skipsBlanks().isPresent() || form == null || !form.records().hasQuotes()) {
+            return false;
+        }
+        return reader.hasBlankBeforeQuote(place);
+    }
+
+    /** What databases write for nothing is text in a CSV file that has it in quotes. */
+    private void requireText(RecordReader reader, int place) throws BadRowException {
+        if (format == RowFormat.TSV) {
+            throw new BadRowException(
+                    line(),
+                    "\\N, which databases write for nothing: say --format=postgres, or --format=tsv if it is text");
+        }
+        if (!reader.isInQuotes(place)) {
+            throw new BadRowException(
+                    line(),
+                    "\\N, which databases write for nothing: say --format=postgres --delimiter='"
+                            + TableHead.shown(delimiter())
+                            + "', also with --quotes if fields have them, or --format=csv if it is text");
+        }
+    }
+
+    private char delimiter() {
+        return form == null ? ',' : (char) form.records().delimiter();
+    }
+
+    /** Between tabs, programs write some things in ways that look like text. */
+    private void requireClear(byte[] field) throws BadRowException {
+        if (field.length > 0 && field[0] == '"' && isUnsureOfQuotes()) {
+            String text = new String(field, UTF_8);
+            if (Quotes.areDoubledIn(text)) {
+                throw new BadRowException(
+                        line(),
+                        "has doubled quotes within quotes: say --quotes, or --no-quotes if it is meant as it stands");
+            }
+            if (Quotes.areAround(text) && text.indexOf(',') >= 0) {
+                throw new BadRowException(
+                        line(),
+                        "has quotes around a field with a comma, as spreadsheets put them: say --quotes, or --no-quotes"
+                                + " if they belong to the text");
+            }
+        }
+    }
+
+    private @Nullable TableForm begin() throws IOException {
+        TableForm found;
+        try {
+            found = TableForm.find(in, format, options);
+        } catch (IOException e) {
+            in.requireUndamaged();
+            throw e;
+        }
+        if (found == null) {
+            return null;
+        }
+        RecordReader reader = new RecordReader(in, found.records());
+        for (int i = 0; i < found.rowsAbove(); i++) {
+            skip(reader);
+        }
+        if (!found.names().isEmpty()) {
+            header = new byte[reader.fieldCount()][];
+            Arrays.setAll(header, reader::field);
+        }
+        records = reader;
+        form = found;
+        return found;
+    }
+
+    /** A title above the header may be written as it likes. */
+    private static void skip(RecordReader reader) throws IOException {
+        try {
+            reader.next();
+        } catch (BadRowException e) {
+            LOG.debug("above the header", e);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the beginning of a file tells of those behind it, which may be pieces of the same one.
+ *
+ * @param records what parts its records; null in JSON
+ * @param names of the columns; none if it has no header
+ * @param hashKey place of the hash key
+ * @param isHashKeyCounted true if somebody gave the number of that column, not its name
+ */
+record FileBeginning(
+        @Nullable RecordForm records, int columnCount, List<String> names, int hashKey, boolean isHashKeyCounted) {
+    private static final Logger LOG = LoggerFactory.getLogger(FileBeginning.class);
+
+    /** Null for a file without any row. Throws if the file cannot be read by itself. */
+    static @Nullable FileBeginning of(Path file, Optional<RowFormat> format, ReadOptions options) throws IOException {
+        try (InputBytes text = InputBytes.open(file, options.encoding())) {
+            RowFormat found = format.isPresent() ? format.get() : RowReaders.formatOfContent(text);
+            if (found == RowFormat.JSON_LINES) {
+                return new FileBeginning(null, 0, List.of(), 0, false);
+            }
+            TableForm form = TableForm.find(text, found, options);
+            if (form == null) {
+                return null;
+            }
+            int hashKey = form.places().hashKey();
+            boolean isCounted = !form.names().isEmpty()
+                    && !ColumnName.isSimilar(
+                            form.names().get(hashKey), options.columns().hashKey());
+            return new FileBeginning(form.records(), form.columnCount(), form.names(), hashKey, isCounted);
+        }
+    }
+
+    boolean hasHeader() {
+        return !names.isEmpty();
+    }
+
+    String hashKeyName() {
+        return names.get(hashKey);
+    }
+
+    /** True for a line with the name of the hash key in its place, or in another one beside a second name. */
+    boolean isHeader(String line) {
+        List<String> fields = Arrays.stream(line.replace("\"", "").split(TableHead.ANY_DELIMITER, -1))
+                .map(String::strip)
+                .toList();
+        if (fields.stream().noneMatch(field -> ColumnName.isSimilar(field, hashKeyName()))) {
+            return false;
+        }
+        return (hashKey < fields.size() && ColumnName.isSimilar(fields.get(hashKey), hashKeyName()))
+                || fields.stream()
+                                .filter(field -> names.stream().anyMatch(name -> ColumnName.isSimilar(field, name)))
+                                .count()
+                        > 1;
+    }
+
+    /** True if a file that begins with this line begins with a row. */
+    boolean beginsRow(String line) {
+        return records == null ? line.strip().matches("[\\[{].*") : isRow(line, records);
+    }
+
+    /** True if a file that ends with this line ends with a row. */
+    boolean endsRow(String line) {
+        return records == null ? line.strip().matches(".*[}\\]]") : isRow(line, records);
+    }
+
+    private boolean isRow(String line, RecordForm form) {
+        try (RecordReader reader = new RecordReader(InputBytes.of(line.getBytes(UTF_8)), form)) {
+            return reader.next() && (reader.fieldCount() == columnCount || reader.isSame(CopyText.END));
+        } catch (IOException | BadRowException e) {
+            LOG.debug("no row", e);
+            return false;
+        }
+    }
+}

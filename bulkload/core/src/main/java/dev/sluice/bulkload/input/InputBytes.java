@@ -1,0 +1,372 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.FileInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.tukaani.xz.MemoryLimitException;
+
+/** The text of an input, unpacked and in UTF-8, one byte at a time, with a way to put some back. */
+final class InputBytes implements AutoCloseable {
+    static final int BUFFER_BYTES = 256 * 1024;
+
+    private static final byte[] MARK = "\ufeff".getBytes(UTF_8);
+
+    /** What was packed already is packed again by some servers and scripts. Each time takes memory to unpack. */
+    private static final int LAYERS_MAX = 2;
+
+    /** A second or two of unpacking. */
+    private static final long CHECKED_AHEAD_BYTES_MAX = 512L * 1024 * 1024;
+
+    private final @Nullable Opener<Text> again;
+    private final @Nullable Path file;
+    private final String name;
+    private final long bytesTotal;
+    private Text text;
+    private long textBytesRead;
+    private @Nullable IOException damage;
+    private byte[] buffer = new byte[BUFFER_BYTES];
+    private int position;
+    private int limit;
+
+    private InputBytes(@Nullable Opener<Text> again, @Nullable Path file, Text text, String name, long bytesTotal) {
+        this.again = again;
+        this.file = file;
+        this.text = text;
+        this.name = name;
+        this.bytesTotal = bytesTotal;
+    }
+
+    /** Opens something from its beginning, as often as it is asked to. */
+    interface Opener<T> {
+        T open() throws IOException;
+    }
+
+    static InputBytes open(Path file, Optional<Charset> encoding) throws IOException {
+        // Of this stream it is certain that it skips without reading.
+        Opener<InputStream> raw = () -> new FileInputStream(file.toFile());
+        return open(raw, file, file.toString(), Files.size(file), encoding);
+    }
+
+    /** Does the same as the next method for what can be opened again. */
+    static InputBytes open(Opener<InputStream> raw, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        return open(raw, null, name, bytesTotal, encoding);
+    }
+
+    private static InputBytes open(
+            Opener<InputStream> raw, @Nullable Path file, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        Opener<Text> opener = () -> open(raw.open(), name, encoding);
+        return new InputBytes(opener, file, opener.open(), name, bytesTotal);
+    }
+
+    /**
+     * @param name for messages
+     * @param bytesTotal 0 if it is not known
+     * @param encoding of what has no byte order mark; if empty it is UTF-8, or UTF-16 where that is plain to see
+     */
+    static InputBytes open(InputStream raw, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        return new InputBytes(null, null, open(raw, name, encoding), name, bytesTotal);
+    }
+
+    /**
+     * An input that is open.
+     *
+     * @param counted the input as it stands
+     * @param in its text in UTF-8
+     * @param encoding what the text was in before
+     * @param markBytes in front of the text
+     */
+    private record Text(CountingStream counted, InputStream in, Charset encoding, boolean isPacked, int markBytes) {}
+
+    private static Text open(InputStream raw, String name, Optional<Charset> encoding) throws IOException {
+        CountingStream counted = new CountingStream(raw);
+        try {
+            BufferedInputStream unpacked = new BufferedInputStream(counted, BUFFER_BYTES);
+            int layers = 0;
+            for (Packing packing = Packing.of(unpacked); packing != Packing.NONE; packing = Packing.of(unpacked)) {
+                if (++layers > LAYERS_MAX) {
+                    throw new Packing.UnreadableException("is packed more than " + LAYERS_MAX + " times: unpack it");
+                }
+                unpacked = new BufferedInputStream(packing.unpack(unpacked), BUFFER_BYTES);
+            }
+            PushbackInputStream text = new PushbackInputStream(unpacked, TextMark.BYTES_MAX);
+            byte[] first = text.readNBytes(TextMark.BYTES_MAX);
+            Optional<TextMark> mark = TextMark.of(first);
+            int markBytes = mark.map(TextMark::length).orElse(0);
+            text.unread(first, markBytes, first.length - markBytes);
+            Charset found = mark.map(TextMark::encoding).or(() -> encoding).orElse(UTF_8);
+            InputStream in = found.equals(UTF_8) ? text : new Utf8Stream(text, found);
+            return new Text(counted, in, found, layers > 0, markBytes);
+        } catch (EOFException e) {
+            counted.close();
+            throw cutOff(name, e);
+        } catch (Packing.UnreadableException | MemoryLimitException e) {
+            counted.close();
+            throw new IOException(name + ": " + e.getMessage(), e);
+        } catch (IOException e) {
+            counted.close();
+            throw damaged(name, e);
+        } catch (RuntimeException e) {
+            counted.close();
+            throw e;
+        }
+    }
+
+    /** Bytes that are there already, as UTF-8. */
+    static InputBytes of(byte[] text) throws IOException {
+        Opener<Text> opener = () -> {
+            CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
+            return new Text(counted, counted, UTF_8, false, 0);
+        };
+        return new InputBytes(opener, null, opener.open(), "", text.length);
+    }
+
+    /** The beginning of the text, which stays to be read: so many bytes, or all if there are less. */
+    byte[] head(int bytes) throws IOException {
+        byte[] whole = Arrays.copyOfRange(buffer, position, position + Math.max(buffer.length, bytes));
+        limit -= position;
+        position = 0;
+        buffer = whole;
+        int read = 0;
+        while (limit < bytes && read >= 0) {
+            read = readText(buffer, limit, bytes - limit);
+            limit += Math.max(read, 0);
+        }
+        return Arrays.copyOf(buffer, limit);
+    }
+
+    /** Throws if what was read on that line is no text. */
+    void requireText(byte[] bytes, int length, long line) throws BadRowException {
+        int first = WordSearch.indexOfNonAscii(bytes, 0, length);
+        if (first < length) {
+            ByteBuffer rest = ByteBuffer.wrap(bytes, first, length - first);
+            try {
+                UTF_8.newDecoder().decode(rest);
+            } catch (CharacterCodingException e) {
+                throw new BadRowException(line, notText(bytes[rest.position()]));
+            }
+        }
+    }
+
+    private String notText(byte first) {
+        return encoding().equals(UTF_8)
+                ? String.format(
+                        Locale.ROOT,
+                        "byte 0x%02x is not UTF-8; if the input is in another encoding, name the one it was saved in, as"
+                                + " --encoding=windows-1252 in western and windows-1250 in central Europe",
+                        first)
+                : "has what is no text in " + encoding() + ", the encoding of the input";
+    }
+
+    /** What the text was in before it was made UTF-8. */
+    Charset encoding() {
+        return text.encoding();
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** The next byte, or -1 at the end. */
+    int next() throws IOException {
+        if (position == limit && !fill()) {
+            return -1;
+        }
+        return buffer[position++] & 0xff;
+    }
+
+    /** The next byte without taking it, or -1 at the end. */
+    int peek() throws IOException {
+        if (position == limit && !fill()) {
+            return -1;
+        }
+        return buffer[position] & 0xff;
+    }
+
+    /** How many bytes can be read at once that are none of the two; perhaps there are more behind them. */
+    int lengthUpTo(byte one, byte other) {
+        return WordSearch.indexOfEither(one, other, buffer, position, limit) - position;
+    }
+
+    /** Reads so many of those bytes. */
+    void read(byte[] target, int offset, int length) {
+        System.arraycopy(buffer, position, target, offset, length);
+        position += length;
+    }
+
+    /** Skips byte order marks: where files were put one behind the other, each may have begun with one. */
+    void skipMarks() throws IOException {
+        while (peek() == (MARK[0] & 0xff)) {
+            byte[] first = new byte[MARK.length];
+            int length = 0;
+            while (length < MARK.length && peek() >= 0) {
+                first[length++] = (byte) next();
+            }
+            if (!Arrays.equals(first, MARK)) {
+                putBack(first, 0, length);
+                return;
+            }
+        }
+    }
+
+    /** Puts bytes back, to be read next. */
+    void putBack(byte[] bytes, int from, int to) {
+        int length = to - from;
+        if (length > position) {
+            byte[] larger = new byte[length + limit - position + BUFFER_BYTES];
+            int newLimit = larger.length;
+            int newPosition = newLimit - (limit - position);
+            System.arraycopy(buffer, position, larger, newPosition, limit - position);
+            buffer = larger;
+            position = newPosition;
+            limit = newLimit;
+        }
+        position -= length;
+        System.arraycopy(bytes, from, buffer, position, length);
+    }
+
+    /** Where the next byte stands in the text, from 0. */
+    long place() {
+        return textBytesRead - (limit - position);
+    }
+
+    /** The file that has the text as it is read here, behind {@link #markBytes}. */
+    Optional<Path> textFile() {
+        return text.isPacked() || !text.encoding().equals(UTF_8) ? Optional.empty() : Optional.ofNullable(file);
+    }
+
+    int markBytes() {
+        return text.markBytes();
+    }
+
+    boolean isReadableAgain() {
+        return again != null;
+    }
+
+    /** Reads on from another place of the text, if it is readable again. What is before it is only read again if it is packed, or in another encoding. */
+    void moveTo(long place) throws IOException {
+        if (again == null) {
+            throw new IllegalStateException(name + " cannot be read twice");
+        }
+        close();
+        text = again.open();
+        try {
+            text.in().skipNBytes(place);
+        } catch (EOFException e) {
+            throw new IOException(name + ": has changed while it was read", e);
+        }
+        textBytesRead = place;
+        position = 0;
+        limit = 0;
+    }
+
+    /**
+     * Throws if the input is damaged, as far as that can be told soon. What is packed has checksums behind the text, so that nonsense is
+     * read before it is known as such. Nothing can be read afterwards.
+     */
+    void requireUndamaged() throws IOException {
+        if (damage != null) {
+            throw damage;
+        }
+        long end = textBytesRead + CHECKED_AHEAD_BYTES_MAX;
+        while (text.isPacked() && textBytesRead < end && fill()) {
+            // Only the end matters.
+        }
+    }
+
+    long bytesRead() {
+        return text.counted().count;
+    }
+
+    long bytesTotal() {
+        return bytesTotal;
+    }
+
+    @Override
+    public void close() throws IOException {
+        text.in().close();
+        text.counted().close();
+    }
+
+    private boolean fill() throws IOException {
+        int read = readText(buffer, 0, buffer.length);
+        position = 0;
+        limit = Math.max(read, 0);
+        return read > 0;
+    }
+
+    private int readText(byte[] target, int offset, int length) throws IOException {
+        try {
+            int read = text.in().read(target, offset, length);
+            textBytesRead += Math.max(read, 0);
+            return read;
+        } catch (EOFException e) {
+            damage = cutOff(name, e);
+            throw damage;
+        } catch (IOException e) {
+            damage = damaged(name, e);
+            throw damage;
+        }
+    }
+
+    private static IOException damaged(String name, IOException e) {
+        return new IOException(name + ": is damaged or cut off: " + e.getMessage(), e);
+    }
+
+    private static IOException cutOff(String name, EOFException e) {
+        return new IOException(name + ": is damaged or cut off: it ends too early", e);
+    }
+
+    /** Counts what is read. */
+    static final class CountingStream extends FilterInputStream {
+        private long count;
+
+        CountingStream(InputStream in) {
+            super(in);
+        }
+
+        long count() {
+            return count;
+        }
+
+        @Override
+        public int read() throws IOException {
+            int read = in.read();
+            count += read >= 0 ? 1 : 0;
+            return read;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int read = in.read(target, offset, length);
+            count += Math.max(read, 0);
+            return read;
+        }
+
+        @Override
+        public long skip(long length) throws IOException {
+            long skipped = in.skip(length);
+            count += skipped;
+            return skipped;
+        }
+    }
+}

@@ -1,0 +1,287 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.common.view.Count;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of several files and directories, one after the other; {@code -} is the standard input. Hidden files and those that begin with
+ * an underscore are no input. Files whose names tell no format may be pieces of one file, as {@code split} cuts them.
+ */
+final class InputFiles implements BlockSource {
+    /**
+     * What is read at once.
+     *
+     * @param given what somebody named: itself, or the directory that has it
+     */
+    private record Input(Path given, List<Path> pieces) {
+        String name() {
+            return given.equals(RowReaders.STANDARD_INPUT)
+                    ? "standard input"
+                    : pieces.get(0) + (pieces.size() == 1 ? "" : " and " + Count.of(pieces.size() - 1, "more piece"));
+        }
+    }
+
+    private final Optional<RowFormat> format;
+    private final ReadOptions options;
+    private final boolean mayBeEmpty;
+    private final Optional<Path> output;
+    private final List<Input> inputs = new ArrayList<>();
+    private final long bytesTotal;
+    private int next;
+    private long bytesOfEarlierFiles;
+    private long rowsOfGiven;
+    private @Nullable RowSource current;
+
+    /**
+     * Looks for all files, and into those that may be pieces of another one.
+     *
+     * @param format of all files; if empty their names tell
+     * @param mayBeEmpty false if a file or directory without rows is a fault
+     * @param output what is written meanwhile, and so no input where a directory has it
+     */
+    InputFiles(
+            List<Path> files,
+            Optional<RowFormat> format,
+            ReadOptions options,
+            boolean mayBeEmpty,
+            Optional<Path> output)
+            throws IOException {
+        this.format = format;
+        this.options = options;
+        this.mayBeEmpty = mayBeEmpty;
+        this.output = output.filter(Files::exists);
+        List<Path> pieces = new ArrayList<>();
+        for (Path file : files) {
+            if (Files.isDirectory(file)) {
+                addAll(pieces);
+                inputs.addAll(inDirectory(file));
+                continue;
+            }
+            requireReadable(file);
+            if (mayBePiece(file)) {
+                pieces.add(file);
+            } else {
+                addAll(pieces);
+                inputs.add(new Input(file, List.of(file)));
+            }
+        }
+        addAll(pieces);
+        long total = 0;
+        for (Input input : inputs) {
+            for (Path piece : input.pieces()) {
+                total += piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
+            }
+        }
+        // Where one is not known the sum is not.
+        this.bytesTotal = files.contains(RowReaders.STANDARD_INPUT) ? 0 : total;
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        while (true) {
+            RowSource source = current;
+            if (source == null) {
+                if (next == inputs.size()) {
+                    return null;
+                }
+                source = open(inputs.get(next));
+                current = source;
+                next++;
+            }
+            Row row = source.next();
+            if (row != null) {
+                rowsOfGiven++;
+                return row;
+            }
+            bytesOfEarlierFiles += source.bytesRead();
+            source.close();
+            current = null;
+            requireRows(inputs.get(next - 1));
+        }
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        RowBlock block = current instanceof BlockSource source ? source.nextBlock(reading) : null;
+        rowsOfGiven += block == null ? 0 : block.rows();
+        return block;
+    }
+
+    @Override
+    public long line() {
+        return current == null ? 0 : current.line();
+    }
+
+    @Override
+    public String inputName() {
+        return next == 0 ? "" : inputs.get(next - 1).name();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return current == null ? new byte[0] : current.lastText();
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        if (current != null) {
+            current.requireUndamaged();
+        }
+    }
+
+    @Override
+    public long bytesRead() {
+        return bytesOfEarlierFiles + (current == null ? 0 : current.bytesRead());
+    }
+
+    @Override
+    public long bytesTotal() {
+        return bytesTotal;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (current != null) {
+            current.close();
+        }
+    }
+
+    private void requireRows(Input ended) throws IOException {
+        if (next < inputs.size() && inputs.get(next).given().equals(ended.given())) {
+            return;
+        }
+        if (rowsOfGiven == 0 && !mayBeEmpty) {
+            throw new IOException((ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
+                    + ": has no row that can be read; if it may be empty, say --allow-empty");
+        }
+        rowsOfGiven = 0;
+    }
+
+    private boolean mayBePiece(Path file) {
+        return !file.equals(RowReaders.STANDARD_INPUT)
+                && !RowReaders.hasFormatInName(file)
+                && !format.equals(Optional.of(RowFormat.PARQUET));
+    }
+
+    /** Adds files that were named one by one, and empties the list. */
+    private void addAll(List<Path> named) throws IOException {
+        for (List<Path> pieces : new PieceFinder(format, options, true).group(named)) {
+            inputs.add(new Input(pieces.get(0), pieces));
+        }
+        named.clear();
+    }
+
+    private List<Input> inDirectory(Path directory) throws IOException {
+        List<Input> found = new ArrayList<>();
+        List<Path> pieces = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile).sorted()::iterator) {
+                if (isHidden(directory.relativize(file))
+                        || (output.isPresent() && Files.isSameFile(file, output.get()))) {
+                    continue;
+                }
+                requireReadable(file);
+                if (mayBePiece(file)) {
+                    pieces.add(file);
+                } else {
+                    found.add(new Input(directory, List.of(file)));
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        for (List<Path> whole : new PieceFinder(format, options, false).group(pieces)) {
+            found.add(new Input(directory, whole));
+        }
+        if (found.isEmpty() && !mayBeEmpty) {
+            throw new IOException(directory + ": has no files to read; if it may be empty, say --allow-empty");
+        }
+        return found;
+    }
+
+    private static boolean isHidden(Path inDirectory) {
+        for (Path element : inDirectory) {
+            if (element.toString().startsWith(".") || element.toString().startsWith("_")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void requireReadable(Path file) throws IOException {
+        if (!file.equals(RowReaders.STANDARD_INPUT) && !Files.isReadable(file)) {
+            throw new IOException(file + ": no file, or not readable");
+        }
+    }
+
+    private RowSource open(Input input) throws IOException {
+        Path first = input.pieces().get(0);
+        if (first.equals(RowReaders.STANDARD_INPUT)) {
+            RowFormat told = format.isPresent() ? format.get() : RowReaders.formatOfName(first);
+            return RowReaders.open(told, System.in, input.name(), 0, options);
+        }
+        if (format.isPresent() && input.pieces().size() == 1) {
+            return RowReaders.open(format.get(), first, options);
+        }
+        if (RowReaders.hasFormatInName(first)) {
+            return RowReaders.openAsNamed(RowReaders.formatOfName(first), first, options);
+        }
+        InputBytes text = input.pieces().size() == 1
+                ? InputBytes.open(first, options.encoding())
+                : InputBytes.open(() -> new Pieces(input.pieces().iterator()), input.name(), 0, options.encoding());
+        return format.isPresent()
+                ? RowReaders.open(format.get(), text, options)
+                : RowReaders.openAsGuessed(RowReaders.formatOfContent(text), text, options);
+    }
+
+    /** Files one behind the other, of which one is open at a time. */
+    private static final class Pieces extends InputStream {
+        private final Iterator<Path> files;
+        private InputStream open = InputStream.nullInputStream();
+
+        Pieces(Iterator<Path> files) {
+            this.files = files;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            while (true) {
+                int read = open.read(target, offset, length);
+                if (read >= 0 || !files.hasNext()) {
+                    return read;
+                }
+                open.close();
+                open = Files.newInputStream(files.next());
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.close();
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowSource;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rows of JSON objects. Texts are taken as they are, everything else as its JSON. Where each line is an object a broken one costs only
+ * itself; in an array, or with objects over several lines, nobody can tell where the next one begins, and reading ends.
+ */
+final class JsonRows implements RowSource {
+    private static final byte[] EMPTY = new byte[0];
+    private static final ObjectMapper MAPPER = JsonMapper.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .build();
+
+    /** What the library says to programmers: which of its features take such a text. */
+    private static final Pattern LIBRARY_ADVICE = Pattern.compile(
+            "(: (enable|not allowed as per)| \\((not recognized|start marker|bound as|consider enabling)) .*",
+            Pattern.DOTALL);
+
+    private final ObjectReader reader = MAPPER.reader();
+    private final InputBytes in;
+    private final RecordReader lines;
+    private final JsonText values;
+    private final Columns columns;
+    private final boolean hasBytea;
+    private boolean isBegun;
+    private boolean hasLines;
+
+    JsonRows(InputBytes in, ReadOptions options) {
+        this.in = in;
+        this.lines = new RecordReader(in, RecordForm.LINES);
+        this.values = new JsonText(in);
+        this.columns = options.columns();
+        this.hasBytea = options.hasBytea();
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        if (!isBegun) {
+            hasLines = JsonLayout.hasLines(in.head(InputBytes.BUFFER_BYTES));
+            isBegun = true;
+        }
+        byte[] raw = hasLines ? nextLine() : values.next();
+        if (raw == null) {
+            return null;
+        }
+        if (!hasLines) {
+            in.requireText(raw, raw.length, line());
+        }
+        Members object = new Members(raw, parse(raw));
+        return TextRow.of(
+                line(),
+                require(object, columns.hashKey()),
+                columns.sortKey().isEmpty() ? EMPTY : optional(object, columns.sortKey()),
+                columns.value().equals(Columns.WHOLE_ROW) ? raw : require(object, columns.value()),
+                columns.ttlSeconds().isEmpty() ? "" : new String(optional(object, columns.ttlSeconds()), UTF_8));
+    }
+
+    @Override
+    public long line() {
+        return hasLines ? lines.line() : values.line();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return hasLines ? lines.raw() : values.lastValue();
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        in.requireUndamaged();
+    }
+
+    @Override
+    public long bytesRead() {
+        return in.bytesRead();
+    }
+
+    @Override
+    public long bytesTotal() {
+        return in.bytesTotal();
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private byte @Nullable [] nextLine() throws IOException, BadRowException {
+        do {
+            if (!lines.next()) {
+                return null;
+            }
+        } while (lines.isBlank());
+        return lines.raw();
+    }
+
+    private JsonNode parse(byte[] raw) throws IOException, BadRowException {
+        JsonNode node;
+        try {
+            node = reader.readTree(raw);
+        } catch (JsonProcessingException e) {
+            String problem = "is not JSON: "
+                    + LIBRARY_ADVICE.matcher(e.getOriginalMessage()).replaceFirst("");
+            if (!hasLines) {
+                in.requireUndamaged();
+                throw new IOException(in.name() + ": line " + line() + ": " + problem, e);
+            }
+            throw new BadRowException(line(), problem);
+        }
+        if (node == null || !node.isObject()) {
+            throw new BadRowException(line(), "expected a JSON object");
+        }
+        return node;
+    }
+
+    private byte[] require(Members object, String member) throws IOException, BadRowException {
+        String name = findName(object.node, member);
+        if (name == null || object.node.get(name).isNull()) {
+            throw new BadRowException(line(), "has no " + member);
+        }
+        return bytes(object, name, member);
+    }
+
+    private byte[] optional(Members object, String member) throws IOException, BadRowException {
+        String name = findName(object.node, member);
+        return name == null || object.node.get(name).isNull() ? EMPTY : bytes(object, name, member);
+    }
+
+    /** That name, or else the one that has it in other letters or with other separators. */
+    private @Nullable String findName(JsonNode object, String member) throws BadRowException {
+        if (object.has(member)) {
+            return member;
+        }
+        String similar = null;
+        for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
+            String name = names.next();
+            if (ColumnName.isSimilar(name, member)) {
+                if (similar != null) {
+                    throw new BadRowException(line(), "has " + similar + " and " + name + ", expected one " + member);
+                }
+                similar = name;
+            }
+        }
+        return similar;
+    }
+
+    private byte[] bytes(Members object, String name, String member) throws IOException, BadRowException {
+        JsonNode node = object.node.get(name);
+        String text = node.isTextual()
+                ? node.textValue()
+                : node.isFloatingPointNumber() ? object.numberAsWritten(name) : node.toString();
+        if (hasHalfCharacter(text)) {
+            throw new BadRowException(line(), member + " has half a character: \\ud800 to \\udfff go in pairs");
+        }
+        byte[] bytes = text.getBytes(UTF_8);
+        return hasBytea ? CopyText.bytea(bytes, line()) : bytes;
+    }
+
+    private static boolean hasHalfCharacter(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                if (i + 1 == text.length() || !Character.isSurrogatePair(text.charAt(i), text.charAt(i + 1))) {
+                    return true;
+                }
+                i++;
+            }
+        }
+        return false;
+    }
+
+    /** An object, with the text that it was read from. */
+    private static final class Members {
+        private final byte[] raw;
+        private final JsonNode node;
+
+        Members(byte[] raw, JsonNode node) {
+            this.raw = raw;
+            this.node = node;
+        }
+
+        /** The library writes {@code 0.00000001} as {@code 1E-8}, which would be another key. */
+        String numberAsWritten(String name) throws IOException {
+            try (JsonParser parser = MAPPER.createParser(raw)) {
+                parser.nextToken();
+                while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                    boolean isIt = parser.currentName().equals(name);
+                    parser.nextToken();
+                    if (isIt) {
+                        return parser.getText();
+                    }
+                    parser.skipChildren();
+                }
+            }
+            throw new IllegalStateException("there is no member " + name);
+        }
+    }
+}

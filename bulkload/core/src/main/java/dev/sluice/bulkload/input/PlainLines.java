@@ -1,0 +1,215 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.data.StoredValue;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads lines of a table that say all by themselves, which nearly all do: as many fields as there are columns, none that begins with a quote
+ * or an escape. {@link DelimitedRows} reads every other line, and would read these alike. Used by several threads.
+ */
+final class PlainLines {
+    private final byte delimiter;
+    private final byte lineEnd;
+    private final boolean hasEscapes;
+    private final int columnCount;
+    private final ColumnPlaces places;
+    private final byte @Nullable [] firstOfHeader;
+    private final BlockReading reading;
+
+    /**
+     * @param header the names of the columns; none without a header
+     * @param hasEscapes true if a backslash means something wherever it stands
+     */
+    PlainLines(TableForm form, byte[][] header, boolean hasEscapes, BlockReading reading) {
+        this.delimiter = form.records().delimiter();
+        this.lineEnd = form.records().lineEnd();
+        this.hasEscapes = hasEscapes;
+        this.columnCount = form.columnCount();
+        this.places = form.places();
+        this.firstOfHeader = header.length > 0 ? header[0] : null;
+        this.reading = reading;
+    }
+
+    /** False if lines of such a table cannot be read so. */
+    static boolean canRead(TableForm form) {
+        RecordForm records = form.records();
+        return !records.skipsBlanks() && records.delimiter() != records.lineEnd();
+    }
+
+    /** Reads whole lines of a text into the block, until one needs a closer look. */
+    final class Reader {
+        private final byte[] text;
+        private final int end;
+        private final long placeOfText;
+        private final RowBlock block;
+        private final int[] starts = new int[columnCount];
+        private final int[] ends = new int[columnCount];
+        private int position;
+        private long lines;
+
+        /**
+         * @param from where the first line begins
+         * @param end behind the last line
+         * @param placeOfText of its first byte in the file
+         */
+        Reader(byte[] text, int from, int end, long placeOfText, RowBlock block) {
+            this.text = text;
+            this.position = from;
+            this.end = end;
+            this.placeOfText = placeOfText;
+            this.block = block;
+        }
+
+        /** Where the first line begins that was not read. */
+        int position() {
+            return position;
+        }
+
+        /** Lines that were read, with or without a row. */
+        long lines() {
+            return lines;
+        }
+
+        void read() {
+            while (position < end) {
+                int next = split();
+                if (next < 0 || !take()) {
+                    return;
+                }
+                position = next;
+                lines++;
+            }
+        }
+
+        /** Finds the fields of a line. Returns where the next line begins, or -1 if there are more or less fields than columns. */
+        private int split() {
+            int start = position;
+            int fields = 0;
+            while (fields < columnCount) {
+                int fieldEnd = WordSearch.indexOfEither(delimiter, lineEnd, text, start, end);
+                starts[fields] = start;
+                ends[fields++] = fieldEnd;
+                if (fieldEnd == end || text[fieldEnd] == lineEnd) {
+                    dropCarriageReturns(fields - 1);
+                    boolean isEmpty = fields == 1 && ends[0] == starts[0];
+                    return fields == columnCount || isEmpty ? Math.min(end, fieldEnd + 1) : -1;
+                }
+                start = fieldEnd + 1;
+            }
+            return -1;
+        }
+
+        private void dropCarriageReturns(int field) {
+            while (ends[field] > starts[field] && text[ends[field] - 1] == '\r') {
+                ends[field]--;
+            }
+        }
+
+        /** Adds the row of the line, if it has one. False if it needs a closer look. */
+        private boolean take() {
+            int lineStart = starts[0];
+            if (ends[0] == lineStart) {
+                // An empty line is no row; one with an empty first field may be one.
+                return isAtLineEnd(lineStart);
+            }
+            int length = ends[columnCount - 1] - lineStart;
+            if (!areFieldsPlain() || isHeader() || !isText(lineStart, length)) {
+                return false;
+            }
+            int hashKey = starts[places.hashKey()];
+            int hashKeyLength = ends[places.hashKey()] - hashKey;
+            boolean hasSortKey = places.sortKey() != ColumnPlaces.NONE;
+            int sortKey = hasSortKey ? starts[places.sortKey()] : 0;
+            int sortKeyLength = hasSortKey ? ends[places.sortKey()] - sortKey : 0;
+            boolean isWhole = places.value() == ColumnPlaces.WHOLE_ROW;
+            int value = isWhole ? lineStart : starts[places.value()];
+            int valueLength = isWhole ? length : ends[places.value()] - value;
+            long rowBytes = (long) StoredKey.PREFIX_BYTES
+                    + hashKeyLength
+                    + sortKeyLength
+                    + StoredValue.HEADER_BYTES
+                    + valueLength;
+            if (hashKeyLength == 0
+                    || hashKeyLength > StoredKey.HASH_KEY_BYTES_MAX
+                    || rowBytes > reading.rowBytesMax()) {
+                return false;
+            }
+            int expireTs = StoredValue.NEVER;
+            if (places.ttl() != ColumnPlaces.NONE && ends[places.ttl()] > starts[places.ttl()]) {
+                String ttl = new String(text, starts[places.ttl()], ends[places.ttl()] - starts[places.ttl()], UTF_8);
+                try {
+                    expireTs = Ttl.expireTs(0, Ttl.parse(0, ttl), reading.nowWallMs());
+                } catch (BadRowException e) {
+                    return false;
+                }
+            }
+            block.add(
+                    text,
+                    hashKey,
+                    hashKeyLength,
+                    sortKey,
+                    sortKeyLength,
+                    expireTs,
+                    value,
+                    valueLength,
+                    placeOfText + value);
+            return true;
+        }
+
+        private boolean isAtLineEnd(int at) {
+            int next = at;
+            while (next < end && text[next] == '\r') {
+                next++;
+            }
+            return next == end || text[next] == lineEnd;
+        }
+
+        private boolean areFieldsPlain() {
+            for (int i = 0; i < columnCount; i++) {
+                int first = starts[i];
+                while (first < ends[i] && text[first] == ' ') {
+                    first++;
+                }
+                if (first < ends[i] && (text[first] == '"' || text[first] == '\\')) {
+                    return false;
+                }
+            }
+            int lineStart = starts[0];
+            int lineStop = ends[columnCount - 1];
+            // A blank line is no row; and each file that was put behind another may begin with a mark.
+            return text[lineStart] != ' '
+                    && text[lineStart] != '\t'
+                    && text[lineStart] != TextMark.FIRST_OF_UTF_8
+                    && (!hasEscapes
+                            || WordSearch.indexOfEither((byte) '\\', (byte) '\\', text, lineStart, lineStop)
+                                    == lineStop);
+        }
+
+        private boolean isHeader() {
+            return firstOfHeader != null
+                    && Arrays.equals(text, starts[0], ends[0], firstOfHeader, 0, firstOfHeader.length);
+        }
+
+        private boolean isText(int from, int length) {
+            int first = WordSearch.indexOfNonAscii(text, from, from + length);
+            if (first == from + length) {
+                return true;
+            }
+            try {
+                UTF_8.newDecoder().decode(ByteBuffer.wrap(text, first, from + length - first));
+                return true;
+            } catch (CharacterCodingException e) {
+                return false;
+            }
+        }
+    }
+}

@@ -1,0 +1,449 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.RowBytes;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.BitSet;
+
+/**
+ * Splits text into records of fields, byte by byte. A malformed record costs only itself: reading goes on at the next line,
+ * also if it was a quote that is never closed.
+ */
+final class RecordReader implements AutoCloseable {
+    /** Largest record. What is longer is a bad row. */
+    static final int RECORD_BYTES_MAX = RowBytes.ROW_BYTES_MAX;
+
+    static final String NOT_CLOSED = "a quote is not closed";
+
+    /** A field with more lines may be rows between two quotes that do not belong together. */
+    private static final int LINES_OF_FIELD_MAX = 100;
+
+    private static final int LINES_TO_AN_ODD_ONE_MIN = 10;
+    private static final int QUOTE = '"';
+
+    private final InputBytes in;
+    private final byte delimiter;
+    private final boolean isQuoted;
+    private final boolean skipsBlanks;
+    private final byte lineEnd;
+    /** The record as it stands in the input, and the content of its fields one after the other. */
+    private byte[] raw = new byte[4096];
+
+    private byte[] fields = new byte[4096];
+    private int[] ends = new int[16];
+    private int rawLength;
+    /** Bytes of the record that are not kept, as it is too long. */
+    private long bytesLeftOut;
+    /** Delimiters on the last line of what is not kept. */
+    private int delimitersLeftOut;
+
+    private long place;
+    private boolean isUnclosed;
+    private int fieldsLength;
+    private int fieldCount;
+    private final BitSet fieldsInQuotes = new BitSet();
+    private long linesRead;
+    private long line;
+    /** Line on which the last quote around a field opened. */
+    private long quoteLine;
+
+    RecordReader(InputBytes in, RecordForm form) {
+        this.in = in;
+        this.delimiter = form.delimiter();
+        this.isQuoted = form.hasQuotes();
+        this.skipsBlanks = form.skipsBlanks();
+        this.lineEnd = form.lineEnd();
+    }
+
+    /** Moves to the next record that is not an empty line. False at the end. */
+    boolean next() throws IOException, BadRowException {
+        do {
+            rawLength = 0;
+            bytesLeftOut = 0;
+            delimitersLeftOut = 0;
+            in.skipMarks();
+            place = in.place();
+            isUnclosed = false;
+            fieldsLength = 0;
+            fieldCount = 0;
+            fieldsInQuotes.clear();
+            line = linesRead + 1;
+            if (in.peek() < 0) {
+                return false;
+            }
+            readRecord();
+        } while (rawLength == 0);
+        in.requireText(raw, rawLength, line);
+        return true;
+    }
+
+    /** Goes on at another place, before which there are so many lines. */
+    void moveTo(long newPlace, long lines) throws IOException {
+        in.moveTo(newPlace);
+        linesRead = lines;
+    }
+
+    /** Lines that have been read. */
+    long linesRead() {
+        return linesRead;
+    }
+
+    int fieldCount() {
+        return fieldCount;
+    }
+
+    /** Content of a field, counted from 0. */
+    byte[] field(int index) {
+        return Arrays.copyOfRange(fields, index == 0 ? 0 : ends[index - 1], ends[index]);
+    }
+
+    boolean hasFields(byte[][] others) {
+        int from = 0;
+        for (int i = 0; i < Math.min(fieldCount, others.length); i++) {
+            if (!Arrays.equals(fields, from, ends[i], others[i], 0, others[i].length)) {
+                return false;
+            }
+            from = ends[i];
+        }
+        return fieldCount == others.length;
+    }
+
+    /** True if there were quotes around a field, which are no part of it. */
+    boolean isInQuotes(int index) {
+        return fieldsInQuotes.get(index);
+    }
+
+    /** True for a field such as {@code  "x"}, which has no quotes around it for the blank. */
+    boolean hasBlankBeforeQuote(int index) {
+        int at = index == 0 ? 0 : ends[index - 1];
+        if (at == ends[index] || fields[at] != ' ' || fieldsInQuotes.get(index)) {
+            return false;
+        }
+        while (at < ends[index] && fields[at] == ' ') {
+            at++;
+        }
+        return at < ends[index] && fields[at] == QUOTE;
+    }
+
+    /** The record as it stands in the input, without the end of its line; also a malformed one. */
+    byte[] raw() {
+        return Arrays.copyOf(raw, rawLength);
+    }
+
+    /** True if the last field begins with a quote that has no other one: a line end may be part of it. */
+    boolean isQuoteOpen() {
+        int from = fieldCount < 2 ? 0 : ends[fieldCount - 2];
+        if (from == fieldsLength || fields[from] != QUOTE) {
+            return false;
+        }
+        int quotes = 0;
+        for (int i = from; i < fieldsLength; i++) {
+            quotes += fields[i] == QUOTE ? 1 : 0;
+        }
+        return quotes % 2 == 1;
+    }
+
+    boolean hasQuote() {
+        for (int i = 0; i < rawLength; i++) {
+            if (raw[i] == QUOTE) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** True if the text has ended within quotes of the last record, which may be a whole one in a longer text. */
+    boolean isUnclosed() {
+        return isUnclosed;
+    }
+
+    boolean isSame(byte[] otherRaw) {
+        return rawLength == otherRaw.length && Arrays.equals(raw, 0, rawLength, otherRaw, 0, rawLength);
+    }
+
+    /** For messages: where the last record ends, or nothing if that is the line on which it begins. */
+    String extent() {
+        return linesRead > line ? "; the row goes on to line " + linesRead : "";
+    }
+
+    /** Line on which the record ends. */
+    long lastLine() {
+        return linesRead;
+    }
+
+    /**
+     * True if the last record may be many rows, from a quote that is a slip to another one: its first line, its last one and nearly all
+     * between them have as many delimiters as a row. Lists and tables in a field do not, as other fields stand before or behind them.
+     */
+    boolean mayHoldRows(int columnCount) {
+        if (!hasManyLines()) {
+            return false;
+        }
+        int lines = 0;
+        int oddLines = 0;
+        int delimiters = 0;
+        for (int i = 0; i < rawLength; i++) {
+            if (raw[i] == lineEnd) {
+                lines++;
+                oddLines += delimiters == columnCount - 1 ? 0 : 1;
+                if (oddLines == lines) {
+                    return false;
+                }
+                delimiters = 0;
+            } else if (raw[i] == delimiter) {
+                delimiters++;
+            }
+        }
+        int delimitersAtEnd = bytesLeftOut == 0 ? delimiters : delimitersLeftOut;
+        return delimitersAtEnd == columnCount - 1 && (long) oddLines * LINES_TO_AN_ODD_ONE_MIN <= lines;
+    }
+
+    private boolean hasManyLines() {
+        return linesRead - line >= LINES_OF_FIELD_MAX;
+    }
+
+    /** True if no field has anything but spaces and tabs. */
+    boolean isBlank() {
+        for (int i = 0; i < fieldsLength; i++) {
+            if (fields[i] != ' ' && fields[i] != '\t') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Line on which the record begins, from 1. */
+    long line() {
+        return line;
+    }
+
+    long bytesRead() {
+        return in.bytesRead();
+    }
+
+    long bytesTotal() {
+        return in.bytesTotal();
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private void readRecord() throws IOException, BadRowException {
+        while (true) {
+            while (skipsBlanks && in.peek() == ' ') {
+                take(in.next());
+            }
+            boolean isInQuotes = isQuoted && in.peek() == QUOTE;
+            fieldsInQuotes.set(fieldCount, isInQuotes);
+            int end = isInQuotes ? readQuotedField() : readPlainField();
+            endField();
+            if (end != delimiter) {
+                linesRead++;
+                if (bytesLeftOut > 0) {
+                    throw new BadRowException(
+                            line,
+                            "has " + (rawLength + bytesLeftOut) + " bytes, at most " + RECORD_BYTES_MAX
+                                    + " are possible in a row" + extent());
+                }
+                return;
+            }
+        }
+    }
+
+    /** Returns the byte that ended the field: the delimiter, a line feed, or -1. */
+    private int readPlainField() throws IOException {
+        int fieldEnd = delimiter;
+        int recordEnd = lineEnd;
+        while (true) {
+            takeText(delimiter);
+            int next = in.next();
+            if (next == recordEnd || next < 0) {
+                dropCarriageReturns();
+                dropBlanks();
+                return fieldEnd == recordEnd ? -1 : next;
+            }
+            take(next);
+            if (next == fieldEnd) {
+                dropBlanks();
+                return next;
+            }
+            addToField(next);
+        }
+    }
+
+    /** Keeps what stands before that byte or the line end, as far as it is read already and there is room for it. Returns how much. */
+    private int takeText(byte end) {
+        if (rawLength == RECORD_BYTES_MAX) {
+            return 0;
+        }
+        int length = Math.min(in.lengthUpTo(end, lineEnd), RECORD_BYTES_MAX - rawLength);
+        if (length > 0) {
+            raw = withRoom(raw, rawLength, length);
+            fields = withRoom(fields, fieldsLength, length);
+            in.read(raw, rawLength, length);
+            System.arraycopy(raw, rawLength, fields, fieldsLength, length);
+            rawLength += length;
+            fieldsLength += length;
+        }
+        return length;
+    }
+
+    private static byte[] withRoom(byte[] bytes, int used, int more) {
+        return used + more <= bytes.length
+                ? bytes
+                : Arrays.copyOf(bytes, Math.min(RECORD_BYTES_MAX, Math.max(used + more, 2 * bytes.length)));
+    }
+
+    private int readQuotedField() throws IOException, BadRowException {
+        take(in.next());
+        quoteLine = linesRead + 1;
+        int before = QUOTE;
+        while (true) {
+            if (takeText((byte) QUOTE) > 0) {
+                before = fields[fieldsLength - 1];
+            }
+            int next = in.next();
+            if (next < 0) {
+                isUnclosed = bytesLeftOut == 0;
+                throw unclosedQuote();
+            }
+            take(next);
+            if (next == lineEnd) {
+                linesRead++;
+            }
+            if (next != QUOTE) {
+                addToField(next);
+            } else if (in.peek() == QUOTE) {
+                take(in.next());
+                addToField(QUOTE);
+            } else {
+                return endOfQuotedField(before);
+            }
+            before = next;
+        }
+    }
+
+    /** @param before the byte before the quote */
+    private int endOfQuotedField(int before) throws IOException, BadRowException {
+        int next = in.next();
+        while (next == ' ' && skipsBlanks) {
+            take(next);
+            next = in.next();
+        }
+        while (next == '\r' && lineEnd == '\n' && (in.peek() == '\n' || in.peek() == '\r')) {
+            next = in.next();
+        }
+        if (next == delimiter) {
+            take(next);
+            return next;
+        }
+        if (next == lineEnd || next < 0) {
+            return next;
+        }
+        String fault = faultBehindQuote(before, next);
+        in.putBack(new byte[] {(byte) next}, 0, 1);
+        if (bytesLeftOut > 0 || (hasManyLines() && before != '\\')) {
+            // Most likely this is a quote of another row, far behind one that was a slip.
+            throw unclosedQuote();
+        }
+        skipLine();
+        throw new BadRowException(line, fault + extent());
+    }
+
+    private String faultBehindQuote(int before, int next) throws IOException {
+        if (before == '\\') {
+            return "a quote behind a backslash, expected two quotes; Spark writes these with .option(\"escape\", \"\\\"\")";
+        }
+        boolean isBlank = next == ' ' && (in.peek() == delimiter || in.peek() == ' ');
+        return "text behind a closing quote" + (isBlank ? "; if it is only blanks, say --skip-blanks" : "");
+    }
+
+    /** Keeps a byte of the record, if there is room. */
+    private void take(int next) {
+        if (rawLength == RECORD_BYTES_MAX) {
+            bytesLeftOut++;
+            if (next == delimiter) {
+                delimitersLeftOut++;
+            } else if (next == lineEnd) {
+                delimitersLeftOut = 0;
+            }
+            return;
+        }
+        if (rawLength == raw.length) {
+            raw = Arrays.copyOf(raw, Math.min(RECORD_BYTES_MAX, raw.length * 2));
+        }
+        raw[rawLength++] = (byte) next;
+    }
+
+    private void addToField(int next) {
+        if (bytesLeftOut > 0) {
+            return;
+        }
+        if (fieldsLength == fields.length) {
+            fields = Arrays.copyOf(fields, fields.length * 2);
+        }
+        fields[fieldsLength++] = (byte) next;
+    }
+
+    private void endField() {
+        if (bytesLeftOut > 0) {
+            return;
+        }
+        if (fieldCount == ends.length) {
+            ends = Arrays.copyOf(ends, ends.length * 2);
+        }
+        ends[fieldCount++] = fieldsLength;
+    }
+
+    /** Programs that make two characters of each line feed do so with those that have one before it, too. */
+    private void dropCarriageReturns() {
+        int fieldStart = fieldCount == 0 ? 0 : ends[fieldCount - 1];
+        while (bytesLeftOut == 0 && fieldsLength > fieldStart && fields[fieldsLength - 1] == '\r') {
+            fieldsLength--;
+            rawLength--;
+        }
+    }
+
+    private void dropBlanks() {
+        int fieldStart = fieldCount == 0 ? 0 : ends[fieldCount - 1];
+        while (skipsBlanks && bytesLeftOut == 0 && fieldsLength > fieldStart && fields[fieldsLength - 1] == ' ') {
+            fieldsLength--;
+        }
+    }
+
+    /** Puts back all behind the first line of the record, as the quote may only be a slip of that line. */
+    private BadRowException unclosedQuote() throws IOException {
+        int end = 0;
+        while (end < rawLength && raw[end] != lineEnd) {
+            end++;
+        }
+        if (bytesLeftOut == 0) {
+            in.putBack(raw, Math.min(end + 1, rawLength), rawLength);
+            linesRead = line;
+        } else {
+            if (!in.isReadableAgain()) {
+                throw new IOException(in.name() + ": line " + quoteLine + ": " + NOT_CLOSED
+                        + ": close it, say --no-quotes if quotes are text, or give the file itself, where this costs"
+                        + " one row only");
+            }
+            in.moveTo(place + end);
+            linesRead = line - 1;
+            skipLine();
+        }
+        rawLength = end;
+        return new BadRowException(line, NOT_CLOSED + (quoteLine > line ? "; it opens on line " + quoteLine : ""));
+    }
+
+    /** Goes behind the end of the line, and keeps what it skips as far as there is room. */
+    private void skipLine() throws IOException {
+        int next = in.next();
+        while (next >= 0 && next != lineEnd) {
+            take(next);
+            next = in.next();
+        }
+        linesRead++;
+    }
+}

@@ -1,0 +1,137 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.RowSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Opens files, directories and streams as sources of rows. Compression and encoding are detected from the first bytes. */
+public final class RowReaders {
+    /** Stands for the standard input in the files of {@link #openAll}. */
+    public static final Path STANDARD_INPUT = Path.of("-");
+
+    private static final Map<String, RowFormat> ENDS = Map.ofEntries(
+            Map.entry(".csv", RowFormat.CSV),
+            Map.entry(".tsv", RowFormat.TSV),
+            Map.entry(".tab", RowFormat.TSV),
+            Map.entry(".txt", RowFormat.TSV),
+            Map.entry(".json", RowFormat.JSON_LINES),
+            Map.entry(".jsonl", RowFormat.JSON_LINES),
+            Map.entry(".ndjson", RowFormat.JSON_LINES),
+            Map.entry(".parquet", RowFormat.PARQUET),
+            // Not readable, which their content says with what to do.
+            Map.entry(".xlsx", RowFormat.CSV),
+            Map.entry(".xls", RowFormat.CSV),
+            Map.entry(".ods", RowFormat.CSV),
+            Map.entry(".zip", RowFormat.CSV),
+            Map.entry(".tar", RowFormat.CSV),
+            Map.entry(".tgz", RowFormat.CSV));
+
+    private RowReaders() {}
+
+    /**
+     * Reads files and directories in sequence. Hidden files and files that begin with an underscore are skipped.
+     *
+     * @param format of all files; if empty, each file's name decides
+     * @param mayBeEmpty false if a file or directory without rows is an error
+     */
+    public static RowSource openAll(
+            List<Path> files, Optional<RowFormat> format, ReadOptions options, boolean mayBeEmpty) throws IOException {
+        return openAll(files, format, options, mayBeEmpty, Optional.empty());
+    }
+
+    /**
+     * Reads files and directories in sequence, except for one file.
+     *
+     * @param output a file that is being written, which is skipped if an input directory contains it
+     */
+    public static RowSource openAll(
+            List<Path> files,
+            Optional<RowFormat> format,
+            ReadOptions options,
+            boolean mayBeEmpty,
+            Optional<Path> output)
+            throws IOException {
+        return new InputFiles(files, format, options, mayBeEmpty, output);
+    }
+
+    /** The format that the file's name tells. Throws {@link IllegalArgumentException} if it tells none. */
+    public static RowFormat formatOfName(Path file) {
+        String name = Packing.withoutEnd(file.toString()).toLowerCase(Locale.ROOT);
+        for (Map.Entry<String, RowFormat> end : ENDS.entrySet()) {
+            if (name.endsWith(end.getKey())) {
+                return end.getValue();
+            }
+        }
+        throw new IllegalArgumentException(file
+                + ": the name does not tell the format, expected .csv, .tsv, .tab, .txt, .json, .jsonl, .ndjson or"
+                + " .parquet, all but the last also with .gz, .zst, .bz2 or .xz; or say --format");
+    }
+
+    /** True if the file's name tells a format. */
+    public static boolean hasFormatInName(Path file) {
+        String name = Packing.withoutEnd(file.getFileName().toString()).toLowerCase(Locale.ROOT);
+        return ENDS.keySet().stream().anyMatch(name::endsWith);
+    }
+
+    /** What the text itself tells: JSON begins with a bracket, and a table has its delimiters in the first line. */
+    static RowFormat formatOfContent(InputBytes text) throws IOException {
+        String head = new String(text.head(InputBytes.BUFFER_BYTES), UTF_8).strip();
+        if (head.startsWith("{") || head.startsWith("[")) {
+            return RowFormat.JSON_LINES;
+        }
+        return head.lines().findFirst().orElse("").contains("\t") ? RowFormat.TSV : RowFormat.CSV;
+    }
+
+    /** Opens a file. */
+    public static RowSource open(RowFormat format, Path file, ReadOptions options) throws IOException {
+        return format == RowFormat.PARQUET
+                ? new ParquetRows(file, options.columns())
+                : open(format, InputBytes.open(file, options.encoding()), options);
+    }
+
+    /**
+     * Reads rows of a stream, which is closed with them.
+     *
+     * @param name for messages
+     * @param bytesTotal 0 if it is not known
+     */
+    public static RowSource open(RowFormat format, InputStream in, String name, long bytesTotal, ReadOptions options)
+            throws IOException {
+        if (format == RowFormat.PARQUET) {
+            in.close();
+            throw new IOException(name + ": Parquet is read from files only, as it has to be read from its end");
+        }
+        return open(format, InputBytes.open(in, name, bytesTotal, options.encoding()), options);
+    }
+
+    /** Opens a file whose name tells the format, which may not be the whole truth. */
+    static RowSource openAsNamed(RowFormat format, Path file, ReadOptions options) throws IOException {
+        return format == RowFormat.PARQUET
+                ? open(format, file, options)
+                : openAsGuessed(format, InputBytes.open(file, options.encoding()), options);
+    }
+
+    /** Reads rows of a text that nobody has said to be in the format. */
+    static RowSource openAsGuessed(RowFormat format, InputBytes in, ReadOptions options) {
+        return open(format, in, false, options);
+    }
+
+    static RowSource open(RowFormat format, InputBytes in, ReadOptions options) {
+        return open(format, in, true, options);
+    }
+
+    private static RowSource open(RowFormat format, InputBytes in, boolean isSure, ReadOptions options) {
+        return format == RowFormat.JSON_LINES
+                ? new JsonRows(in, options)
+                : new DelimitedRows(in, format, isSure, options);
+    }
+}

@@ -1,0 +1,188 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.common.view.Count;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Refuses tables whose beginning can be read in two ways, and names what decides. */
+final class TableDoubts {
+    private static final Logger LOG = LoggerFactory.getLogger(TableDoubts.class);
+
+    /** A number, or a text with a blank behind each comma. */
+    private static final Pattern COMMAS_IN_FIELD = Pattern.compile("\\s*[-+]?[0-9.]*,[0-9]+\\s*|([^,]|, )*");
+
+    private final String name;
+    private final TableHead head;
+    private final ReadOptions options;
+
+    TableDoubts(String name, TableHead head, ReadOptions options) {
+        this.name = name;
+        this.head = head;
+        this.options = options;
+    }
+
+    /** @param candidates delimiters that were looked for */
+    void requireOneReading(TableForm found, Set<Character> candidates) throws IOException {
+        requireNoBlanks(found);
+        requireNoCommasInFields(found);
+        requireColumns(found, candidates);
+    }
+
+    void requireHeader(List<SampleRow> above, SampleRow header, ColumnPlaces places) throws IOException {
+        requireNoTitle(header, places);
+        requireTitles(above, header, places);
+    }
+
+    /** Columns that are only counted are found in a title as well, and then the header would be a row. */
+    private void requireNoTitle(SampleRow row, ColumnPlaces places) throws IOException {
+        List<String> names = row.names();
+        if (names.size() > 1
+                && names.stream().skip(1).allMatch(String::isEmpty)
+                && !ColumnName.isSimilar(
+                        names.get(places.hashKey()), options.columns().hashKey())) {
+            throw new ColumnPlaces.UnclearHeaderException("'" + ColumnName.shown(names.get(0))
+                    + "' stands alone in its row, as a title does: name the columns instead of counting them, or take"
+                    + " the title away");
+        }
+    }
+
+    /** What is above the header is left out, so it may not look like a row. */
+    private void requireTitles(List<SampleRow> above, SampleRow header, ColumnPlaces places) throws IOException {
+        for (SampleRow row : above) {
+            // A title that stands alone has no row behind it, also where the value is the whole row.
+            if (row.fields().size() == header.fields().size()
+                    && (row.filledCount() > 1 || row.fields().size() == 1)
+                    && row.isFilled(places.hashKey())
+                    && row.isFilled(places.value())) {
+                throw new ColumnPlaces.UnclearHeaderException("the header, but line " + row.line()
+                        + " above it looks like a row. Put the header first, or take away what is above it");
+            }
+        }
+    }
+
+    /** So a spreadsheet writes a table whose rows it did not split when it was opened. */
+    void requireNoQuotesAroundRows() throws IOException {
+        for (SampleRow row : head.rows(RecordForm.LINES)) {
+            String line = row.field(0);
+            String[] columns = line.replace("\"", "").split(TableHead.ANY_DELIMITER, -1);
+            if (Quotes.areAround(line)
+                    && columns.length > 1
+                    && Arrays.stream(columns)
+                            .anyMatch(column -> ColumnName.isSimilar(
+                                    column, options.columns().hashKey()))) {
+                throw new IOException(
+                        name + ": line " + row.line() + ": has quotes around the whole row, which make one"
+                                + " column of it: take them away, and write those within it once");
+            }
+        }
+    }
+
+    /** Nobody can tell whether a blank beside each delimiter belongs to the text. */
+    private void requireNoBlanks(TableForm found) throws IOException {
+        if (options.skipsBlanks().isPresent() || !options.hasHeader() || found.columnCount() == 1) {
+            return;
+        }
+        List<SampleRow> rows = head.rows(found.records()).stream()
+                .skip(Math.max(0, found.rowsAbove() - 1))
+                .filter(row -> row.fields().size() == found.columnCount() && !row.isBlank() && !UnitsRow.isLine(row))
+                .toList();
+        if (rows.size() > 1 && (haveBlanksBehindDelimiters(rows) || areFilledUp(rows))) {
+            throw new IOException(name + ": line " + rows.get(0).line()
+                    + ": there is a blank beside each delimiter: say --skip-blanks if it is no part of the column, or"
+                    + " --no-skip-blanks");
+        }
+    }
+
+    /** Quoted fields have none even then. */
+    private static boolean haveBlanksBehindDelimiters(List<SampleRow> rows) {
+        return rows.get(0).fields().stream().skip(1).allMatch(name -> name.isEmpty() || name.startsWith(" "))
+                && rows.stream().allMatch(row -> row.blanksBehindDelimiters() > 0);
+    }
+
+    /** True if blanks give all fields of a column the same width, as database tools do; the last column may be without. */
+    private static boolean areFilledUp(List<SampleRow> rows) {
+        int columns = rows.get(0).fields().size() - 1;
+        return IntStream.range(0, columns).allMatch(column -> hasOneWidth(rows, column))
+                && IntStream.range(0, columns)
+                        .anyMatch(column -> rows.stream()
+                                .skip(1)
+                                .anyMatch(row -> row.fields().get(column).endsWith(" ")));
+    }
+
+    private static boolean hasOneWidth(List<SampleRow> rows, int column) {
+        return rows.stream()
+                        .mapToInt(row -> row.fields().get(column).length())
+                        .distinct()
+                        .count()
+                == 1;
+    }
+
+    /** A table of one column that has several with another delimiter is most likely one of those. */
+    private void requireColumns(TableForm found, Set<Character> candidates) throws IOException {
+        if (found.columnCount() > 1 || options.delimiter().isPresent()) {
+            return;
+        }
+        for (char other : candidates) {
+            List<SampleRow> rows = head.rows(head.form(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+            if (count > 1
+                    && rows.size() > 1
+                    && rows.stream().allMatch(row -> row.fields().size() == count)) {
+                throw new IOException(name + ": has one column, or " + count + " with '" + TableHead.shown(other)
+                        + "' between them: say --delimiter='" + TableHead.shown(other) + "', or --delimiter='"
+                        + TableHead.shown((char) found.records().delimiter()) + "' for one column");
+            }
+        }
+    }
+
+    /** Without a header nothing tells whether a comma ends a column, or stands in a number such as 1,5 or in a text. */
+    private void requireNoCommasInFields(TableForm found) throws IOException {
+        if (options.hasHeader()
+                || options.delimiter().isPresent()
+                || head.declaredDelimiter().isPresent()
+                || found.records().delimiter() != ',') {
+            return;
+        }
+        for (char other : TableHead.DELIMITERS) {
+            List<SampleRow> rows = head.rows(head.form(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            if (other != ',' && isTableWithCommas(rows)) {
+                int count = rows.get(0).fields().size();
+                throw new IOException(name + ": line " + rows.get(0).line() + ": has "
+                        + Count.of(found.columnCount(), "column") + " with ',' between them, or " + count
+                        + " with '"
+                        + TableHead.shown(other) + "' and commas within them: say --delimiter='"
+                        + TableHead.shown(other)
+                        + "', or --delimiter=','");
+            }
+        }
+    }
+
+    private boolean isTableWithCommas(List<SampleRow> rows) {
+        int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+        if (count <= 1 || rows.stream().anyMatch(row -> row.fields().size() != count)) {
+            return false;
+        }
+        try {
+            int hashKey = ColumnPlaces.numbered(options.columns(), count).hashKey();
+            return rows.stream()
+                    .allMatch(row -> row.fields().get(hashKey).indexOf(',') < 0
+                            && row.fields().stream()
+                                    .allMatch(field -> field.indexOf(',') < 0
+                                            || COMMAS_IN_FIELD.matcher(field).matches()));
+        } catch (IOException e) {
+            LOG.debug("no table with another delimiter", e);
+            return false;
+        }
+    }
+}

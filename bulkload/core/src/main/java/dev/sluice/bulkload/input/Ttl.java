@@ -1,0 +1,59 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.common.data.StoredValue;
+import java.math.BigDecimal;
+import java.util.regex.Pattern;
+
+/** A time to live as inputs have it: whole seconds, nothing or 0 for none. Programs also write 86400.0 or 8.64E+04 for them. */
+public final class Ttl {
+    /** A thousand or a one, depending on where it was written. */
+    private static final Pattern THOUSANDS = Pattern.compile("[0-9]{1,3}([.,][0-9]{3})+");
+
+    private Ttl() {}
+
+    static long parse(long line, String text) throws BadRowException {
+        String stripped = text.strip();
+        if (stripped.isEmpty()) {
+            return 0;
+        }
+        try {
+            return Long.parseLong(stripped);
+        } catch (NumberFormatException e) {
+            return ofDecimal(line, stripped);
+        }
+    }
+
+    /** When a row with that time to live expires, as values have it. */
+    public static int expireTs(long line, long ttlSeconds, long nowWallMs) throws BadRowException {
+        if (ttlSeconds == 0) {
+            return StoredValue.NEVER;
+        }
+        if (ttlSeconds < 0 || ttlSeconds > Row.TTL_SECONDS_MAX) {
+            throw new BadRowException(
+                    line, "ttl is " + ttlSeconds + ", expected 0 to " + Row.TTL_SECONDS_MAX + " seconds");
+        }
+        long expireTs = ttlSeconds + StoredValue.expiryNow(nowWallMs);
+        if (expireTs > Integer.MAX_VALUE) {
+            throw new BadRowException(line, "ttl of " + ttlSeconds + " seconds ends after the year 2083");
+        }
+        return (int) expireTs;
+    }
+
+    private static long ofDecimal(long line, String text) throws BadRowException {
+        try {
+            if (!THOUSANDS.matcher(text).matches()) {
+                return new BigDecimal(text).longValueExact();
+            }
+        } catch (ArithmeticException | NumberFormatException e) {
+            throw notSeconds(line, text);
+        }
+        throw notSeconds(line, text);
+    }
+
+    private static BadRowException notSeconds(long line, String text) {
+        return new BadRowException(
+                line, "ttl is '" + ColumnName.shown(text) + "', expected seconds as a whole number, such as 86400");
+    }
+}

@@ -1,0 +1,407 @@
+package dev.sluice.bulkload.write;
+
+import dev.sluice.bulkload.build.BadRow;
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BadRowListener;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.BuildException;
+import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.build.BuildProgress;
+import dev.sluice.bulkload.build.BuildProgress.Phase;
+import dev.sluice.bulkload.build.BuildResult;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SetSignature;
+import dev.sluice.bulkload.input.Ttl;
+import dev.sluice.bulkload.rows.MergeCursor;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.data.PartitionHash;
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.file.LocalFileSystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a file set out of rows in any order: sorts them by partition and key in memory, in runs on the disk if they are too
+ * many, and writes SST files and manifests. Of rows with the same key the last one of the input stays.
+ *
+ * <p>An older set in the same place is whole until all files of the new one are in the store, and whole again if the build does not
+ * succeed; nothing of the new one is left then, in the store or in the temporary directory.
+ */
+public final class FileSetBuilder {
+    private static final int ROWS_BETWEEN_REPORTS = 1024;
+    private static final int BAD_ROWS_KEPT_MAX = 20;
+
+    /** What is read at random has to stay in memory that the system has to spare. The JVM may take most of the machine's. */
+    private static final int JVM_BYTES_PER_BYTE_IN_FILES = 4;
+
+    private static final byte[] HEADER_OF_USUAL_VALUES = headerOfValue(StoredValue.NEVER);
+
+    private final BlockStore store;
+    private final FileSetLocation location;
+    private final BuildOptions options;
+    private final MemoryPlan plan;
+    private final int partitionCount;
+
+    public FileSetBuilder(BlockStore store, FileSetLocation location, BuildOptions options) {
+        this.store = store;
+        this.location = location;
+        this.options = options;
+        this.plan = MemoryPlan.of(options);
+        this.partitionCount = options.info().partitionCount();
+    }
+
+    /**
+     * Builds the set. The listener hears of progress from several threads, one call at a time, and must be short.
+     *
+     * @throws BuildException if there are too many bad rows
+     * @throws IOException if the input, the store or the temporary directory fails
+     */
+    public BuildResult build(RowSource rows, StopSignal stop, Consumer<BuildProgress> listener)
+            throws BuildException, IOException, StoppedException {
+        return build(rows, stop, listener, (row, text) -> {});
+    }
+
+    /**
+     * Builds the set as above, and gives away each bad row that is left out.
+     *
+     * @throws BuildException if there are too many bad rows
+     * @throws IOException if the input, the store, the temporary directory or who takes the bad rows fails
+     */
+    public BuildResult build(
+            RowSource rows, StopSignal stop, Consumer<BuildProgress> listener, BadRowListener badRowListener)
+            throws BuildException, IOException, StoppedException {
+        SetWriter set =
+                new SetWriter(store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
+        Files.createDirectories(options.temporaryDirectory());
+        Path temporary = Files.createTempDirectory(options.temporaryDirectory(), "sluice-build-");
+        ExecutorService workers = Executors.newFixedThreadPool(options.threads(), task -> {
+            Thread thread = new Thread(task, "fileset-build");
+            thread.setDaemon(true);
+            return thread;
+        });
+        boolean isComplete = false;
+        try (RunSet runs = new RunSet(temporary, partitionCount, plan.runBufferBytes())) {
+            Build build = new Build(set, runs, temporary, workers, stop, new BuildMeter(listener), badRowListener);
+            try (SortBuffer ignored = build.buffer) {
+                BuildResult result = build.run(rows);
+                isComplete = true;
+                return result;
+            }
+        } finally {
+            workers.shutdownNow();
+            if (!isComplete) {
+                set.giveUp();
+            }
+            new LocalFileSystem().deleteTree(temporary);
+        }
+    }
+
+    private static byte[] headerOfValue(int expireTsSeconds) {
+        return StoredValue.of(expireTsSeconds, 0, new byte[0]);
+    }
+
+    /** One run of the builder. */
+    private final class Build {
+        private final SetWriter set;
+        private final RunSet runs;
+        private final Path temporary;
+        private final ExecutorService workers;
+        private final StopSignal stop;
+        private final BuildMeter meter;
+        private final BadRowListener badRowListener;
+        private final SortBuffer buffer = new SortBuffer(
+                partitionCount, plan.sortBytesMax(), Runtime.getRuntime().maxMemory() / JVM_BYTES_PER_BYTE_IN_FILES);
+        private final List<BadRow> firstBadRows = new ArrayList<>();
+        private long badRows;
+        private long rowsRead;
+        private long duplicates;
+        private int largestRowBytes = 1;
+
+        Build(
+                SetWriter set,
+                RunSet runs,
+                Path temporary,
+                ExecutorService workers,
+                StopSignal stop,
+                BuildMeter meter,
+                BadRowListener badRowListener) {
+            this.set = set;
+            this.runs = runs;
+            this.temporary = temporary;
+            this.workers = workers;
+            this.stop = stop;
+            this.meter = meter;
+            this.badRowListener = badRowListener;
+        }
+
+        BuildResult run(RowSource rows) throws BuildException, IOException, StoppedException {
+            try {
+                return make(rows);
+            } catch (InternalError e) {
+                // So Java says that a file has become shorter than what is read of it.
+                buffer.requireSameFiles();
+                throw e;
+            }
+        }
+
+        private BuildResult make(RowSource rows) throws BuildException, IOException, StoppedException {
+            readAll(rows);
+            // Writing takes memory of its own: rows stay in memory only where both have room.
+            if (!runs.isEmpty() || buffer.bytes() > plan.mergeBytesMax()) {
+                spill();
+                buffer.release();
+                meter.onPhase(Phase.MERGING);
+                merge(() -> runs.mergeTo(runsMergedMax(options.threads()), stop));
+            } else {
+                sortBuffer();
+            }
+            meter.onPhase(Phase.WRITING);
+            BuildResult result = writeAll();
+            buffer.requireSameFiles();
+            set.commit(described(result.manifests()), result.manifests());
+            meter.onPhase(Phase.DONE);
+            return result;
+        }
+
+        private BulkLoadInfo described(List<Manifest> manifests) {
+            BulkLoadInfo info = options.info().withManifests(manifests);
+            return options.signingKey().map(key -> SetSignature.sign(info, key)).orElse(info);
+        }
+
+        private void readAll(RowSource rows) throws BuildException, IOException, StoppedException {
+            BlockReading reading = new BlockReading(
+                    workers,
+                    options.threads(),
+                    plan.sliceBytes(),
+                    partitionCount,
+                    plan.rowBytesMax(),
+                    options.nowWallMs());
+            while (true) {
+                RowBlock block = rows instanceof BlockSource source ? source.nextBlock(reading) : null;
+                if (block != null) {
+                    add(block);
+                    stop.throwIfStopped();
+                    meter.onRead(rowsRead, rows);
+                    continue;
+                }
+                Row row;
+                try {
+                    row = rows.next();
+                    if (row == null) {
+                        meter.onRead(rowsRead, rows);
+                        return;
+                    }
+                    add(row, rows.line());
+                } catch (BadRowException e) {
+                    onBadRow(e.row(), rows);
+                    continue;
+                }
+                rowsRead++;
+                if (rowsRead % ROWS_BETWEEN_REPORTS == 0) {
+                    stop.throwIfStopped();
+                    meter.onRead(rowsRead, rows);
+                }
+            }
+        }
+
+        private void onBadRow(BadRow found, RowSource rows) throws BuildException, IOException {
+            BadRow row = rows.inputName().isEmpty()
+                    ? found
+                    : new BadRow(found.line(), found.reason() + " (in " + rows.inputName() + ")");
+            badRows++;
+            if (firstBadRows.size() < BAD_ROWS_KEPT_MAX) {
+                firstBadRows.add(row);
+            }
+            if (badRows > options.badRowsMax()) {
+                rows.requireUndamaged();
+                throw new BuildException(badRows, options.badRowsMax(), firstBadRows);
+            }
+            badRowListener.onBadRow(row, rows.lastText());
+        }
+
+        private void add(RowBlock block) throws IOException, StoppedException {
+            if (!buffer.add(block)) {
+                makeRoom();
+                buffer.add(block);
+            }
+            rowsRead += block.rows();
+            largestRowBytes = Math.max(largestRowBytes, block.largestRowBytes());
+        }
+
+        private void add(Row row, long line) throws BadRowException, IOException, StoppedException {
+            if (row.hashKey().length > StoredKey.HASH_KEY_BYTES_MAX) {
+                throw new BadRowException(
+                        line,
+                        "hash key has " + row.hashKey().length + " bytes, at most " + StoredKey.HASH_KEY_BYTES_MAX
+                                + " are possible");
+            }
+            byte[] key = StoredKey.of(row.hashKey(), row.sortKey());
+            int expireTs = Ttl.expireTs(line, row.ttlSeconds(), options.nowWallMs());
+            byte[] header = expireTs == StoredValue.NEVER ? HEADER_OF_USUAL_VALUES : headerOfValue(expireTs);
+            int bytes = key.length + header.length + row.value().length;
+            if (bytes > plan.rowBytesMax()) {
+                throw new BadRowException(
+                        line,
+                        "has " + bytes + " bytes, at most " + plan.rowBytesMax() + " are possible"
+                                + (plan.rowBytesMax() == MemoryPlan.ROW_BYTES_MAX
+                                        ? " in a row"
+                                        : " with the " + options.memoryBytesMax()
+                                                + " bytes of memory that rows may take; more memory allows larger rows"));
+            }
+            largestRowBytes = Math.max(largestRowBytes, bytes);
+            int partition = PartitionHash.partitionIndex(PartitionHash.ofStoredKey(key), partitionCount);
+            if (!buffer.add(partition, key, header, row.value())) {
+                makeRoom();
+                buffer.add(partition, key, header, row.value());
+            }
+        }
+
+        private void makeRoom() throws IOException, StoppedException {
+            spill();
+            if (runs.hasManyOfOneLevel(runsMergedMax(1))) {
+                buffer.release();
+                merge(() -> runs.mergeLevels(runsMergedMax(1), stop));
+            }
+        }
+
+        private int runsMergedMax(int threads) {
+            return plan.runsMergedMax(threads, largestRowBytes);
+        }
+
+        /** Makes the rows in memory a run on the disk. */
+        private void spill() throws IOException, StoppedException {
+            if (!buffer.isEmpty()) {
+                sortBuffer();
+                merge(() -> runs.add(buffer, stop));
+                buffer.requireSameFiles();
+                buffer.clear();
+            }
+        }
+
+        private void merge(Merge merge) throws IOException, StoppedException {
+            try {
+                merge.perform();
+            } catch (IOException e) {
+                throw set.beforeCommit(e);
+            }
+        }
+
+        private void sortBuffer() throws IOException, StoppedException {
+            List<Integer> dropped = inParallel((partition, until) -> buffer.sort(partition));
+            duplicates += dropped.stream().mapToLong(Integer::longValue).sum();
+        }
+
+        private BuildResult writeAll() throws IOException, StoppedException {
+            String buildName = BuildName.of(options.nowWallMs());
+            PartitionWriter writer = new PartitionWriter(set, buildName, options.sst(), temporary, meter);
+            List<PartitionWriter.Written> written = inParallel((partition, until) -> {
+                MergeCursor cursor =
+                        runs.isEmpty() ? new MergeCursor(List.of(buffer.cursor(partition))) : runs.cursor(partition);
+                return writer.write(partition, cursor, until);
+            });
+            long rows = 0;
+            duplicates += runs.duplicates();
+            for (PartitionWriter.Written partition : written) {
+                rows += partition.rows();
+                duplicates += partition.duplicates();
+            }
+            return new BuildResult(
+                    rows,
+                    duplicates,
+                    badRows,
+                    firstBadRows,
+                    written.stream().map(PartitionWriter.Written::manifest).toList());
+        }
+
+        /** Does the work of all partitions, and returns its results in their order. The first failure ends all. */
+        private <T> List<T> inParallel(PartitionWork<T> work) throws IOException, StoppedException {
+            StopSignal ended = new StopSignal();
+            List<Future<T>> futures = new ArrayList<>();
+            List<T> results = new ArrayList<>();
+            Throwable failure = null;
+            try (StopSignal.Registration ignored = stop.onStop(ended::stop)) {
+                for (int i = 0; i < partitionCount; i++) {
+                    int partition = i;
+                    futures.add(workers.submit(() -> {
+                        ended.throwIfStopped();
+                        return work.perform(partition, ended);
+                    }));
+                }
+                for (Future<T> future : futures) {
+                    try {
+                        results.add(await(future));
+                    } catch (ExecutionException e) {
+                        ended.stop();
+                        failure = failure == null || failure instanceof StoppedException ? e.getCause() : failure;
+                    }
+                }
+            }
+            rethrow(failure);
+            return results;
+        }
+
+        /** Waits also when interrupted, as the worker may not outlive the build; but it is asked to stop then. */
+        private <T> T await(Future<T> future) throws ExecutionException {
+            boolean isInterrupted = false;
+            try {
+                while (true) {
+                    try {
+                        return future.get();
+                    } catch (InterruptedException e) {
+                        isInterrupted = true;
+                        stop.stop();
+                    }
+                }
+            } finally {
+                if (isInterrupted) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        }
+
+        private void rethrow(@Nullable Throwable failure) throws IOException, StoppedException {
+            if (failure instanceof IOException ioFailure) {
+                throw ioFailure;
+            }
+            if (failure instanceof StoppedException) {
+                throw new StoppedException();
+            }
+            if (failure instanceof RuntimeException broken) {
+                throw broken;
+            }
+            if (failure instanceof InternalError broken) {
+                throw broken;
+            }
+            if (failure != null) {
+                throw new IOException("building failed: " + failure, failure);
+            }
+        }
+    }
+
+    private interface Merge {
+        void perform() throws IOException, StoppedException;
+    }
+
+    private interface PartitionWork<T> {
+        T perform(int partitionIndex, StopSignal until) throws IOException, StoppedException;
+    }
+}

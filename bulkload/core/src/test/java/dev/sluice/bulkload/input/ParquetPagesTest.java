@@ -1,0 +1,24 @@
+package dev.sluice.bulkload.input;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What is no page is left to whoever reads the rows. */
+class ParquetPagesTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void placesOutsideOfTheFileAreNoFault() throws Exception {
+        Path file = Files.write(directory.resolve("rows.parquet"), new byte[100]);
+        for (long offset : new long[] {-1, Long.MIN_VALUE, 100, Long.MAX_VALUE}) {
+            assertThatCode(() -> new ParquetPages("value", offset, 100).verify(file))
+                    .as("offset %d", offset)
+                    .doesNotThrowAnyException();
+        }
+    }
+}

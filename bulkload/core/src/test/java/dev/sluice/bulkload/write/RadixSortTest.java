@@ -1,0 +1,31 @@
+package dev.sluice.bulkload.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+final class RadixSortTest {
+    /** Numbers that differ in all bits, in a few, or in none. */
+    @Test
+    void itSortsAPartAsJavaDoesAndLeavesTheRest() {
+        for (int seed = 0; seed < 200; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            long bits = random.longs(seed % 8).reduce(-1, (one, other) -> one & other);
+            long[] numbers = random.longs(random.nextInt(5, 3_000))
+                    .map(number -> number & bits)
+                    .toArray();
+            List<Long> expected = Arrays.stream(numbers).boxed().collect(Collectors.toList());
+            expected.subList(3, numbers.length - 2).sort(Long::compareUnsigned);
+
+            RadixSort.sort(numbers, 3, numbers.length - 2);
+
+            assertThat(Arrays.stream(numbers).boxed().toList())
+                    .as("seed %d", seed)
+                    .isEqualTo(expected);
+        }
+    }
+}
