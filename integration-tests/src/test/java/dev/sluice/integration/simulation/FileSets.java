@@ -53,6 +53,10 @@ final class FileSets {
     /** Manifests that list a file whose content is another one. */
     private final Set<String> damaged = new HashSet<>();
 
+    InMemoryBlockStore store() {
+        return store;
+    }
+
     BlockStores stores() {
         return stores;
     }

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.ChangedRows;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.RowCursor;
+import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -70,8 +71,16 @@ final class SavedPartition implements PartitionSink {
     private Manifest read(FileSetSource source) throws UnfitParentException {
         try {
             BulkLoadInfo info = source.readInfo();
-            return source.readManifest(info, index);
-        } catch (SourceException e) {
+            Manifest manifest = source.readManifest(info, index);
+            for (SstFile file : manifest.files()) {
+                String path = source.location().filePath(index, file.name());
+                if (store.size(path) != file.size()
+                        || !FileSets.md5(store.content(path)).equals(file.md5())) {
+                    throw new UnfitParentException(path + " is corrupt");
+                }
+            }
+            return manifest;
+        } catch (SourceException | BlockStoreException e) {
             throw new UnfitParentException(String.valueOf(e.getMessage()));
         }
     }

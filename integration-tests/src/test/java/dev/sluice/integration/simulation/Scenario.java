@@ -7,10 +7,12 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.admin.ConfigType;
 import dev.sluice.wire.admin.DropAppOptions;
 import dev.sluice.wire.admin.DropAppRequest;
@@ -22,11 +24,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.thrift.TBase;
 
 /** A simulated cluster with one app, which a test takes through a history step by step. */
 final class Scenario {
     static final int APP_ID = 1;
-    private static final String APP = "orders";
+    static final String APP = "orders";
     private static final int PARTITIONS = 4;
     private static final long PATIENCE_MS = 30_000;
 
@@ -67,14 +71,12 @@ final class Scenario {
     void drop(long reserveSeconds) {
         DropAppRequest request =
                 new DropAppRequest().setAppName(APP).setOptions(new DropAppOptions().setReserveSeconds(reserveSeconds));
-        assertThat(ask(heard -> administrator.ask(AdminRpcs.DROP_APP, request, reply -> reply.getErr(), heard)))
-                .isEqualTo("ERR_OK");
+        assertThat(ask(AdminRpcs.DROP_APP, request, reply -> reply.getErr())).isEqualTo("ERR_OK");
     }
 
     void recall() {
         RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName("");
-        assertThat(ask(heard -> administrator.ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr(), heard)))
-                .isEqualTo("ERR_OK");
+        assertThat(ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr())).isEqualTo("ERR_OK");
     }
 
     /** The members of the partition that have the row. */
@@ -92,8 +94,14 @@ final class Scenario {
                         .setTarget(Wire.address(node.address()))
                         .setNode(Wire.address(node.address()))
                         .setType(ConfigType.CT_ASSIGN_PRIMARY)));
-        assertThat(ask(heard -> administrator.ask(AdminRpcs.PROPOSE_BALANCER, request, reply -> reply.getErr(), heard)))
+        assertThat(ask(AdminRpcs.PROPOSE_BALANCER, request, reply -> reply.getErr()))
                 .isEqualTo("ERR_OK");
+    }
+
+    /** Asks the meta leader, and returns the name of the error code. */
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> String ask(
+            Rpc<Q, R> rpc, Q request, Function<R, WireErrorCode> errorOf) {
+        return ask(heard -> administrator.ask(rpc, request, errorOf, heard));
     }
 
     /** Repeats a request for as long as a client would. */
@@ -131,7 +139,7 @@ final class Scenario {
         cluster.world().runUntil(cluster.world().nowMs() + ms);
     }
 
-    private void await(String what, BooleanSupplier done) {
+    void await(String what, BooleanSupplier done) {
         long endMs = cluster.world().nowMs() + PATIENCE_MS;
         while (!done.getAsBoolean()) {
             if (cluster.world().nowMs() >= endMs) {
@@ -141,7 +149,7 @@ final class Scenario {
         }
     }
 
-    private Replica replica(HostPort node, Gpid gpid) {
+    Replica replica(HostPort node, Gpid gpid) {
         return Objects.requireNonNull(cluster.node(node).find(gpid));
     }
 }
