@@ -297,6 +297,7 @@ struct SaveOrder {
     6: optional i64 parentEpoch;             // a checkpoint beside it: only what has changed since need be written; absent: all rows
     10: optional bool paused;                // nothing is to be written for now; what is in the store stays
     11: optional LoadedSet loaded;           // to go on from if there is no such checkpoint, or it is unfit
+    12: optional bool withTombstones;        // deleted keys are written too; only since format 7
 }
 
 // The whole desired state of one partition, to each of its members and learners.

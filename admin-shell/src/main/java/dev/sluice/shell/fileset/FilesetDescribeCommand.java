@@ -192,12 +192,16 @@ final class FilesetDescribeCommand implements Callable<Integer> {
         } else {
             table.add("rows", "? (a set of others does not say; sluice fileset verify counts them)");
         }
+        long tombstones = manifests.stream().mapToLong(Manifest::tombstones).sum();
+        if (tombstones > 0) {
+            table.add("tombstones", String.format(Locale.ROOT, "%,d", tombstones));
+        }
         return table + "\n" + partitions(manifests, isKnown);
     }
 
     private static void addFacts(TextTable table, long rows, List<SstFacts> facts) {
         table.add("rows", String.format(Locale.ROOT, "%,d", rows));
-        if (facts.isEmpty()) {
+        if (rows == 0) {
             return;
         }
         table.add(
@@ -277,6 +281,9 @@ final class FilesetDescribeCommand implements Callable<Integer> {
             partition.put("files", manifest.files().size());
             partition.put("bytes", manifest.totalBytes());
             partition.put("rows", manifest.rows().isPresent() ? manifest.rows().getAsLong() : null);
+            if (manifest.tombstones() > 0) {
+                partition.put("tombstones", manifest.tombstones());
+            }
             partition.put("digest", manifest.digest());
             partitions.add(partition);
         }

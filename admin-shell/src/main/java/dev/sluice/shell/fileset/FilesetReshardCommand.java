@@ -87,6 +87,12 @@ final class FilesetReshardCommand implements Callable<Integer> {
                             + " what the set says, else 1). The new set's is 1.")
     private @Nullable Integer valueVersion;
 
+    @Option(
+            names = "--drop-tombstones",
+            description = "Omits the deleted keys that a checkpoint records. Earlier releases can read the result, but"
+                    + " after a restore of it a load of mode behind brings deleted rows back.")
+    private boolean dropsTombstones;
+
     @Option(names = "--sign-key", paramLabel = "<file>", description = SigningKey.DESCRIPTION)
     private @Nullable Path signKey;
 
@@ -147,7 +153,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
         try (PartitionCopies copies = new PartitionCopies(old.source(), files, directory, new SystemClock())) {
             BuildResult result = new FileSetResharder(
                             old.source(), copies, target.store(), target.location(), options, oldVersion)
-                    .reshard(stop, show(line, startMs, rowsTotal));
+                    .reshard(!dropsTombstones, stop, show(line, startMs, rowsTotal));
             line.clear();
             PrintWriter out = spec.commandLine().getOut();
             out.printf(

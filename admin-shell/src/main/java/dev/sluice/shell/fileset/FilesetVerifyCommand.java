@@ -187,7 +187,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                     boolean hasRows = i < manifest.files().size();
                     isRight &= verifyFile(partition, all.get(i), paths.get(i), hasRows);
                 }
-                if (isRight && !manifest.layers().isEmpty()) {
+                if (isRight && (!manifest.layers().isEmpty() || manifest.tombstones() > 0)) {
                     LayersVerifier.verify(opened.location().partitionPath(partition), manifest, paths, stop);
                 }
                 rows.addAndGet(-hiddenRows(manifest));
@@ -244,7 +244,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
             }
         }
 
-        /** Deletion marks, and what they and newer rows take the place of. */
+        /** Deletion marks and tombstones, and what they and newer rows take the place of. */
         private static long hiddenRows(Manifest manifest) {
             long merged = manifest.rows().orElse(0);
             return new Manifest(manifest.files()).rows().orElse(merged) - merged;

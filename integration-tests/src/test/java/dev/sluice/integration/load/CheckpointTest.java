@@ -12,6 +12,7 @@ import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.Checkpoints;
 import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadSource;
 import dev.sluice.client.ScheduleChange;
 import dev.sluice.client.StoredCheckpoint;
 import dev.sluice.common.ErrorCode;
@@ -375,6 +376,59 @@ final class CheckpointTest {
         assertThat(cluster.get(other, LoadCluster.key(100))).isEqualTo("own");
         assertThat(cluster.get(other, LoadCluster.key(1))).isEqualTo("loaded-1");
         assertThat(cluster.rowsThatAllReplicasAgreeOn(other, PARTITIONS)).isEqualTo(ROWS);
+    }
+
+    @Test
+    void aLoadBehindHasTheSameResultInAnAppAndItsRestoredCopy() throws Exception {
+        fill(Map.of("rocksdb.allow_ingest_behind", "true"));
+        cluster.delete(app, LoadCluster.key(1));
+        cluster.putFor(app, LoadCluster.key(2), "expires", 1);
+        save();
+        cluster.delete(app, LoadCluster.key(3));
+        cluster.delete(app, LoadCluster.key(ROWS));
+        await().until(() -> cluster.get(app, LoadCluster.key(2)) == null);
+        CheckpointStatus saved = save();
+        assertThat(saved.rows()).isEqualTo(ROWS - 3);
+        assertThat(run("verify", saved.place())).contains("1,997 rows");
+        assertThat(run("describe", saved.place()))
+                .containsPattern("rows\\W+1,997")
+                .containsPattern("tombstones\\W+3\\b");
+        checkpoints().restore(copy, CheckpointSource.newest(backups.toString()));
+        awaitRestored(copy);
+
+        for (String each : List.of(app, copy)) {
+            cluster.buildSet(each, PARTITIONS, ROWS + 2, "behind-");
+            cluster.start(each, LoadMode.BEHIND);
+            cluster.awaitEnd(each, BulkLoadStatus.BLS_SUCCEED);
+            assertThat(cluster.get(each, LoadCluster.key(1))).as(each).isNull();
+            assertThat(cluster.get(each, LoadCluster.key(2))).as(each).isEqualTo("behind-2");
+            assertThat(cluster.rowsThatAllReplicasAgreeOn(each, PARTITIONS))
+                    .as(each)
+                    .isEqualTo(ROWS - 1);
+        }
+        assertThat(digests(copy)).isEqualTo(digests(app));
+    }
+
+    @Test
+    void aCheckpointOfOnlyDeletedKeysIsReshardedAndMergedAsOneWithoutRows() throws Exception {
+        cluster.create(app, PARTITIONS, Map.of("rocksdb.allow_ingest_behind", "true"));
+        cluster.delete(app, LoadCluster.key(1));
+        CheckpointStatus saved = save();
+        String below = "/" + saved.epoch() + "/" + app;
+        assertThat(run("reshard", saved.place(), "-p", "3", "--to", backups + "-kept"))
+                .contains(" 0 rows");
+        assertThat(run("verify", backups + "-kept" + below)).contains(" 0 rows");
+        assertThat(run("describe", backups + "-kept" + below)).containsPattern("tombstones\\W+1\\b");
+        run("reshard", saved.place(), "-p", "3", "--drop-tombstones", "--to", backups + "-dropped");
+        assertThat(run("describe", backups + "-dropped" + below)).doesNotContain("tombstones");
+
+        cluster.put(app, LoadCluster.key(1), "own");
+        cluster.client()
+                .admin()
+                .startBulkLoad(new LoadSource(
+                        app, Long.toString(saved.epoch()), OneboxLayout.PROVIDER, backups.toString(), LoadMode.MERGE));
+        cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
+        assertThat(cluster.get(app, LoadCluster.key(1))).isEqualTo("own");
     }
 
     @Test

@@ -10,21 +10,33 @@ import java.util.TreeMap;
 
 /** What the manual says that an app holds. */
 final class AppModel {
-    /** @param deleted keys that a load of mode {@code behind} does not bring back */
-    private record Generation(Map<String, String> rows, Set<String> deleted) {
-        Generation(Map<String, String> rows) {
+    /**
+     * What a generation holds, or an app checkpoint of it.
+     *
+     * @param deleted keys that a load of mode {@code behind} does not bring back
+     */
+    record Contents(Map<String, String> rows, Set<String> deleted) {
+        Contents(Map<String, String> rows) {
             this(new TreeMap<>(rows), new HashSet<>());
+        }
+
+        Contents copy() {
+            return new Contents(new TreeMap<>(rows), new HashSet<>(deleted));
         }
     }
 
     private final int keptMax;
     /** The current generation, followed by the kept ones, most recently served first. */
-    private final List<Generation> generations = new ArrayList<>();
+    private final List<Contents> generations = new ArrayList<>();
 
-    /** A new app, or a restored one: an app checkpoint holds neither deleted keys nor kept generations. */
-    AppModel(int keptMax, Map<String, String> rows) {
+    /** A new app, or a restored one: an app checkpoint holds no kept generations. */
+    AppModel(int keptMax, Contents contents) {
         this.keptMax = keptMax;
-        generations.add(new Generation(rows));
+        generations.add(contents.copy());
+    }
+
+    Contents checkpoint() {
+        return current().copy();
     }
 
     Map<String, String> rows() {
@@ -44,17 +56,18 @@ final class AppModel {
         current().deleted().add(key);
     }
 
-    void load(LoadMode mode, Map<String, String> loaded) {
+    /** Only mode {@code replace} takes the deleted keys of a checkpoint. */
+    void load(LoadMode mode, Contents loaded) {
         switch (mode) {
-            case MERGE -> current().rows().putAll(loaded);
+            case MERGE -> current().rows().putAll(loaded.rows());
             case BEHIND ->
-                loaded.forEach((key, value) -> {
+                loaded.rows().forEach((key, value) -> {
                     if (!current().deleted().contains(key)) {
                         current().rows().putIfAbsent(key, value);
                     }
                 });
             case REPLACE -> {
-                generations.add(0, new Generation(loaded));
+                generations.add(0, loaded.copy());
                 if (keptCount() > keptMax) {
                     generations.remove(keptCount());
                 }
@@ -68,7 +81,7 @@ final class AppModel {
         generations.add(0, generations.remove(age));
     }
 
-    private Generation current() {
+    private Contents current() {
         return generations.get(0);
     }
 }

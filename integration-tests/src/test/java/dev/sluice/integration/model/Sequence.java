@@ -4,14 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.CompactionOptions;
+import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.dist.demo.ReplicaDigests;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.model.AppModel.Contents;
 import dev.sluice.integration.model.SequenceCluster.ShellResult;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -30,7 +34,6 @@ import org.awaitility.core.ConditionFactory;
 /** The operations that one seed chooses, applied to an app and to its model. The seed alone decides the steps. */
 final class Sequence {
     private static final int STEPS = 16;
-    private static final int PARTITIONS = 2;
     private static final int KEYS = 60;
 
     private final SequenceCluster cluster;
@@ -48,10 +51,11 @@ final class Sequence {
     private AppModel model;
     private String app;
     private int appId;
+    private int partitions = 2;
     private int stepsDone;
     private long compactionTrigger;
 
-    private record Checkpoint(CheckpointSource source, Map<String, String> rows) {}
+    private record Checkpoint(CheckpointSource source, String place, int partitions, Contents contents) {}
 
     Sequence(SequenceCluster cluster, long seed) {
         this.cluster = cluster;
@@ -61,7 +65,7 @@ final class Sequence {
         keptMax = random.nextInt(1, 3);
         allowsBehind = random.nextBoolean();
         restartAfter = random.nextInt(STEPS / 4, STEPS);
-        model = new AppModel(keptMax, Map.of());
+        model = new AppModel(keptMax, new Contents(Map.of()));
         app = "seed" + seed;
     }
 
@@ -70,7 +74,7 @@ final class Sequence {
         Map<String, String> envs = Map.of(
                 "replica.bulk_load_generations_kept", Integer.toString(keptMax),
                 "rocksdb.allow_ingest_behind", Boolean.toString(allowsBehind));
-        appId = admin.createApp(app, PARTITIONS, SequenceCluster.SERVERS, envs, true);
+        appId = admin.createApp(app, partitions, SequenceCluster.SERVERS, envs, true);
         verify();
         runUntil(restartAfter);
     }
@@ -98,21 +102,25 @@ final class Sequence {
         int choice = random.nextInt(100);
         if (choice < 12) {
             write();
-        } else if (choice < 32) {
+        } else if (choice < 28 || (choice < 36 && checkpoints.isEmpty())) {
             load(LoadMode.REPLACE);
-        } else if (choice < 44) {
+        } else if (choice < 36) {
+            loadCheckpoint();
+            loadBehindIfAllowed();
+        } else if (choice < 46) {
             load(allowsBehind && random.nextInt(4) > 0 ? LoadMode.BEHIND : LoadMode.MERGE);
-        } else if (choice < 64) {
+        } else if (choice < 62) {
             rollBack();
-        } else if (choice < 69) {
+        } else if (choice < 67) {
             rollBackToNamedGeneration();
-        } else if (choice < 82 || (choice < 92 && checkpoints.isEmpty())) {
+        } else if (choice < 80 || (choice < 92 && checkpoints.isEmpty())) {
             // An incremental checkpoint differs from its parent only if rows have changed.
             checkpoint();
             write();
             checkpoint();
         } else if (choice < 92) {
             restore();
+            loadBehindIfAllowed();
         } else if (choice < 96) {
             compact();
         } else {
@@ -150,9 +158,29 @@ final class Sequence {
     private void load(LoadMode mode) throws Exception {
         Map<String, String> rows = randomRows(random.nextInt(5) == 0 ? 1 : KEYS * 2 / 3);
         steps.add("load " + rows.size() + " rows, mode " + mode);
-        admin.startBulkLoad(cluster.buildSet(app, PARTITIONS, mode, rows));
+        admin.startBulkLoad(cluster.buildSet(app, partitions, mode, rows));
         awaitLoad(BulkLoadStatus.BLS_SUCCEED);
-        model.load(mode, rows);
+        model.load(mode, new Contents(rows));
+    }
+
+    /** Only such a load shows which deleted keys an app remembers. */
+    private void loadBehindIfAllowed() throws Exception {
+        if (allowsBehind) {
+            verify();
+            load(LoadMode.BEHIND);
+        }
+    }
+
+    private void loadCheckpoint() throws Exception {
+        int index = random.nextInt(checkpoints.size());
+        LoadMode mode =
+                List.of(LoadMode.REPLACE, LoadMode.MERGE, LoadMode.BEHIND).get(random.nextInt(allowsBehind ? 3 : 2));
+        steps.add("load checkpoint " + index + ", mode " + mode);
+        Checkpoint checkpoint = checkpoints.get(index);
+        FileSetLocation set = cluster.copySet(checkpoint.place(), app, partitions);
+        admin.startBulkLoad(new LoadSource(app, set.cluster(), OneboxLayout.PROVIDER, set.root(), mode));
+        awaitLoad(BulkLoadStatus.BLS_SUCCEED);
+        model.load(mode, checkpoint.contents());
     }
 
     private void rollBack() {
@@ -197,19 +225,29 @@ final class Sequence {
         CheckpointStatus end =
                 eventually().until(() -> admin.checkpoints().query(app).orElseThrow(), CheckpointStatus::isEnded);
         assertThat(end.failure()).isEmpty();
-        checkpoints.add(new Checkpoint(CheckpointSource.newest(directory).at(epoch), model.rows()));
+        assertThat(end.rows())
+                .as("rows of the checkpoint")
+                .isEqualTo(model.rows().size());
+        checkpoints.add(new Checkpoint(
+                CheckpointSource.newest(directory).at(epoch), end.place(), partitions, model.checkpoint()));
     }
 
     /** The sequence continues with the restored app. */
-    private void restore() {
+    private void restore() throws Exception {
         int index = random.nextBoolean() ? checkpoints.size() - 1 : random.nextInt(checkpoints.size());
-        steps.add("drop, and restore checkpoint " + index);
+        Checkpoint checkpoint = checkpoints.get(index);
+        partitions = random.nextInt(4) == 0 ? random.nextInt(1, 4) : checkpoint.partitions();
+        steps.add("drop, and restore checkpoint " + index + " with " + partitions + " partitions");
         admin.dropApp(app, 1);
         app = "seed" + seed + "step" + steps.size();
-        appId = admin.checkpoints().restore(app, checkpoints.get(index).source());
+        CheckpointSource source = partitions == checkpoint.partitions()
+                ? checkpoint.source()
+                : CheckpointSource.newest(
+                        cluster.copySet(checkpoint.place(), app, partitions).directory());
+        appId = admin.checkpoints().restore(app, source);
         awaitLoad(BulkLoadStatus.BLS_SUCCEED);
         eventually().until(() -> !admin.app(app).getEnvs().containsKey("replica.deny_client_request"));
-        model = new AppModel(keptMax, checkpoints.get(index).rows());
+        model = new AppModel(keptMax, checkpoint.contents());
         generationIds.clear();
     }
 
@@ -242,7 +280,7 @@ final class Sequence {
         assertThat(found).as("rows").isEqualTo(model.rows());
         // Secondaries apply the last write a moment after their primary.
         eventually().ignoreExceptions().untilAsserted(() -> {
-            ReplicaDigests digests = ReplicaDigests.of(admin, cluster.servers(), appId, PARTITIONS);
+            ReplicaDigests digests = ReplicaDigests.of(admin, cluster.servers(), appId, partitions);
             assertThat(digests.faults(SequenceCluster.SERVERS)).isEmpty();
             assertThat(digests.rows()).isEqualTo(found.size());
         });

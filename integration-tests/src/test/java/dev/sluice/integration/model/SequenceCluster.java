@@ -7,9 +7,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.copy.FileSetCopier;
+import dev.sluice.bulkload.copy.FileSetResharder;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.LocalBlockStore;
+import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.AdminClient;
@@ -19,6 +23,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.time.SystemClock;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
@@ -34,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -140,6 +146,33 @@ final class SequenceCluster implements AutoCloseable {
         new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), new FileSetLocation(root.toString(), "c", app), options)
                 .build(source, new StopSignal(), progress -> {});
         return new LoadSource(app, "c", OneboxLayout.PROVIDER, root.toString(), mode);
+    }
+
+    /** Copies a checkpoint to where a load of the app finds it. Its layers stay, unless it has to be resharded. */
+    FileSetLocation copySet(String place, String app, int partitions) throws Exception {
+        Path root = Files.createTempDirectory(directory, "set");
+        Path original = Path.of(place);
+        Path epoch = Objects.requireNonNull(original.getParent());
+        FileSetSource source = new FileSetSource(
+                LocalBlockStore.ofAbsolutePaths(),
+                new FileSetLocation(
+                        String.valueOf(epoch.getParent()),
+                        String.valueOf(epoch.getFileName()),
+                        String.valueOf(original.getFileName())));
+        FileSetLocation target = new FileSetLocation(root.toString(), "c", app);
+        BulkLoadInfo info = source.readInfo();
+        if (info.partitionCount() == partitions) {
+            new FileSetCopier(source, target).copy(new StopSignal(), bytes -> {});
+            return target;
+        }
+        SystemClock clock = new SystemClock();
+        BuildOptions options = BuildOptions.of(info.remade(partitions), root.resolve("build"), clock.wallMs());
+        try (PartitionCopies copies =
+                new PartitionCopies(source, new LocalFileSystem(), root.resolve("copies"), clock)) {
+            new FileSetResharder(source, copies, source.store(), target, options)
+                    .reshard(new StopSignal(), progress -> {});
+        }
+        return target;
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.repack.Repacker;
 import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
@@ -161,14 +162,14 @@ final class FileSets {
 
     /** The rows of a partition of a checkpoint. */
     List<RowChange> rowsOf(Manifest manifest) {
-        return merged(Objects.requireNonNull(rowsByManifest.get(manifest.digest()), manifest.toString()));
+        return merged(Objects.requireNonNull(rowsByManifest.get(manifest.digest()), manifest.toString()), false);
     }
 
     /** What is left where later rows take the place of older ones, and deletion marks of none. */
-    static List<RowChange> merged(List<RowChange> rows) {
+    static List<RowChange> merged(List<RowChange> rows, boolean keepsTombstones) {
         TreeMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
         rows.forEach(row -> merged.put(row.key(), Objects.requireNonNull(row.value())));
-        merged.values().removeIf(DeletionMark::isOne);
+        merged.values().removeIf(value -> DeletionMark.isOne(value) || (!keepsTombstones && Tombstone.matches(value)));
         List<RowChange> left = new ArrayList<>();
         merged.forEach((key, value) -> left.add(new RowChange(key, value)));
         return left;
@@ -199,14 +200,15 @@ final class FileSets {
     }
 
     /** Writes the rows of staged files to one. */
-    static List<Path> repack(FileSystem files, List<Path> sources, Path directory) throws IOException {
+    static List<Path> repack(FileSystem files, List<Path> sources, Path directory, boolean keepsTombstones)
+            throws IOException {
         List<RowChange> rows = new ArrayList<>();
         for (Path source : sources) {
             rows.addAll(read(files, source));
         }
         Path target = directory.resolve(Repacker.fileName(0));
         try (FileSystem.File file = files.create(target)) {
-            file.write(ByteBuffer.wrap(bytes(merged(rows))), 0);
+            file.write(ByteBuffer.wrap(bytes(merged(rows, keepsTombstones))), 0);
             file.sync();
         }
         files.syncDirectory(directory);

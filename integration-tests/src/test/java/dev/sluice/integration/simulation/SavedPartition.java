@@ -12,6 +12,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.ChangedRows;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.RowCursor;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
@@ -38,6 +39,7 @@ final class SavedPartition implements PartitionSink {
     private Manifest before = new Manifest(List.of());
     private @Nullable ChangedRows changed;
     private int rows;
+    private int tombstones;
 
     SavedPartition(
             InMemoryBlockStore store,
@@ -61,7 +63,7 @@ final class SavedPartition implements PartitionSink {
             before = read(new FileSetSource(store, parent.get()));
             ChangedRows all = new ChangedRows(
                     new MergeCursor(List.of()), (key, value, digest) -> keys.add(new RowChange(key, digest)));
-            for (RowChange row : FileSets.merged(rowsOf(before))) {
+            for (RowChange row : FileSets.merged(rowsOf(before), true)) {
                 all.add(row.key(), Objects.requireNonNull(row.value()));
             }
         }
@@ -94,7 +96,11 @@ final class SavedPartition implements PartitionSink {
     @Override
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
         Objects.requireNonNull(changed).add(storedKey, storedValue);
-        rows++;
+        if (Tombstone.matches(storedValue)) {
+            tombstones++;
+        } else {
+            rows++;
+        }
     }
 
     @Override
@@ -114,7 +120,7 @@ final class SavedPartition implements PartitionSink {
             files.add(file);
             layers.add(new Layer(1, content.length, List.of()));
         }
-        Manifest manifest = Manifest.ofLayers(files, layers, rows);
+        Manifest manifest = Manifest.ofLayers(files, layers, rows).withTombstones(rows, tombstones);
         store.put(location.manifestPath(index, manifest.digest()), manifest.toJson());
         List<RowChange> all = new ArrayList<>(rowsOf(before));
         all.addAll(changes);

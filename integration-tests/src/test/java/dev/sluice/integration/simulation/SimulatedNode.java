@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -132,9 +133,9 @@ final class SimulatedNode {
                         machine.disk(),
                         disks::ledger,
                         cluster.stores(),
-                        (sources, directory, targetBytes, onWritten, stop) -> {
+                        (sources, directory, targetBytes, keepsTombstones, onWritten, stop) -> {
                             cluster.world().count("files repacked", sources.size());
-                            return FileSets.repack(machine.disk(), sources, directory);
+                            return Optional.of(FileSets.repack(machine.disk(), sources, directory, keepsTombstones));
                         },
                         process,
                         cluster.replicaConfig(),

@@ -3,6 +3,7 @@ package dev.sluice.meta.checkpoint;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.ManifestPin;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.meta.state.CheckpointRecord;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
@@ -30,8 +31,11 @@ final class CheckpointParents {
                 .orElse(save);
     }
 
-    /** Names them in the order for a partition. */
+    /** Names them in the order for a partition, and says whether deleted keys are written too. */
     static SaveOrder addTo(SaveOrder order, MetaState state, CheckpointRun save, int partitionIndex) {
+        if (state.format() >= Tombstone.SINCE_FORMAT && allowsBehind(state, save)) {
+            order.setWithTombstones(true);
+        }
         if (save.parentEpoch() == 0) {
             return order;
         }
@@ -47,6 +51,12 @@ final class CheckpointParents {
             }
         }
         return order;
+    }
+
+    private static boolean allowsBehind(MetaState state, CheckpointRun save) {
+        return state.findApp(save.appId())
+                .filter(app -> Boolean.parseBoolean(app.envs().get("rocksdb.allow_ingest_behind")))
+                .isPresent();
     }
 
     /** Without the full checks a set may have rows for which a restore would refuse it. */

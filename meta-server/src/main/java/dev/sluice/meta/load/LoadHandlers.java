@@ -156,6 +156,7 @@ public final class LoadHandlers {
             driver.manifests()
                     .read(
                             load,
+                            state.format(),
                             pins -> loop.execute(() ->
                                     answer.complete(SpaceCheck.findShortage(load, pins, driver.nodes())
                                             .map(error -> started(error.code(), error.message()))

@@ -49,6 +49,7 @@ final class ManifestPinning {
         }
         manifests.read(
                 load,
+                leader.state().format(),
                 pins -> loop.execute(() -> pin(appId, loadId, pins, 0)),
                 error -> loop.execute(() -> {
                     reading.remove(loadId);

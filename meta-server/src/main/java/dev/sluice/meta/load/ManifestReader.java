@@ -9,6 +9,7 @@ import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.ManifestPin;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -19,6 +20,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -78,13 +80,17 @@ final class ManifestReader implements AutoCloseable {
         return answer;
     }
 
-    /** Reads all; hears either the pins, by partition index, or the first error. On any thread. */
-    void read(AppLoad load, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
+    /**
+     * Reads all; hears either the pins, by partition index, or the first error. On any thread.
+     *
+     * @param format the format version that the cluster writes
+     */
+    void read(AppLoad load, int format, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
         // Opening the store may take long, too.
-        threads(load).execute(() -> readInfo(load, onRead, onFailed));
+        threads(load).execute(() -> readInfo(load, format, onRead, onFailed));
     }
 
-    private void readInfo(AppLoad load, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
+    private void readInfo(AppLoad load, int format, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
         FileSetSource source;
         try {
             source = new FileSetSource(
@@ -99,7 +105,7 @@ final class ManifestReader implements AutoCloseable {
         CompletableFuture<BulkLoadInfo> described = new CompletableFuture<>();
         var unused = described.whenComplete((info, failure) -> {
             if (failure == null) {
-                readManifests(load, source, info, onRead, onFailed);
+                readManifests(load, format, source, info, onRead, onFailed);
             } else if (!stop.isStopped()) {
                 onFailed.accept(error(failure));
             }
@@ -113,11 +119,15 @@ final class ManifestReader implements AutoCloseable {
 
     private void readManifests(
             AppLoad load,
+            int format,
             FileSetSource source,
             BulkLoadInfo info,
             Consumer<List<ManifestPin>> onRead,
             Consumer<LoadError> onFailed) {
         String store = load.plan().source().provider();
+        // The other modes drop tombstones.
+        boolean refusesTombstones =
+                load.plan().mode() == LoadMode.REPLACE.getValue() && format < Tombstone.SINCE_FORMAT;
         CompletableFuture<Void> all = new CompletableFuture<>();
         List<CompletableFuture<ManifestPin>> reads = new ArrayList<>();
         for (int index = 0; index < load.partitions().size(); index++) {
@@ -132,7 +142,9 @@ final class ManifestReader implements AutoCloseable {
             // One that waits for a thread is not late yet; once another failed, it need not begin.
             threads(load).execute(() -> {
                 if (!all.isDone()) {
-                    complete(withinLimit(read, gpid, store, limitMs(source)), () -> pin(gpid, source, info, partition));
+                    complete(
+                            withinLimit(read, gpid, store, limitMs(source)),
+                            () -> pin(gpid, source, info, partition, refusesTombstones));
                 }
             });
         }
@@ -205,10 +217,12 @@ final class ManifestReader implements AutoCloseable {
         return result;
     }
 
-    private ManifestPin pin(String gpid, FileSetSource source, BulkLoadInfo info, int index) {
+    private ManifestPin pin(
+            String gpid, FileSetSource source, BulkLoadInfo info, int index, boolean refusesTombstones) {
         return retried(source.store(), gpid, () -> {
             try {
-                return source.useManifest(info, index, manifest -> pin(source.partition(index), manifest));
+                return source.useManifest(
+                        info, index, manifest -> pin(source.partition(index), manifest, refusesTombstones));
             } catch (CompletionException e) {
                 if (e.getCause() instanceof SourceException fault) {
                     throw fault;
@@ -218,8 +232,11 @@ final class ManifestReader implements AutoCloseable {
         });
     }
 
-    private ManifestPin pin(PartitionSource partition, Manifest manifest) {
+    private ManifestPin pin(PartitionSource partition, Manifest manifest, boolean refusesTombstones) {
         try {
+            if (refusesTombstones) {
+                requireNoTombstones(partition, manifest);
+            }
             requireFewTinyFiles(partition, manifest);
             partition.checkSizes(manifest);
         } catch (SourceException e) {
@@ -256,6 +273,18 @@ final class ManifestReader implements AutoCloseable {
             }
         } catch (StoppedException e) {
             throw new CompletionException(e);
+        }
+    }
+
+    private static void requireNoTombstones(PartitionSource source, Manifest manifest) throws SourceException {
+        if (manifest.tombstones() > 0) {
+            throw new SourceException(
+                    source.manifestPath(),
+                    "has tombstones, which need format version " + Tombstone.SINCE_FORMAT
+                            + ", but the cluster writes an older one. Finish the upgrade (see cluster_info), or"
+                            + " remove them with sluice fileset reshard --drop-tombstones",
+                    ErrorCode.ERR_INVALID_STATE,
+                    Remedy.FIX_THE_SOURCE);
         }
     }
 

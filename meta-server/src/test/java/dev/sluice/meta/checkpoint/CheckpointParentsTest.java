@@ -11,6 +11,7 @@ import dev.sluice.bulkload.load.app.LoadChange.Moved;
 import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
 import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
 import dev.sluice.meta.state.CheckpointRun;
@@ -23,6 +24,7 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.internal.LoadedSet;
 import dev.sluice.wire.internal.SaveOrder;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +83,22 @@ final class CheckpointParentsTest {
         load(10, provider, verify, result);
 
         assertThat(next()).isEqualTo(new SaveOrder());
+    }
+
+    @Test
+    void tombstonesAreOrderedOnlyInFormatSevenAndForAppsThatAllowLoadsBehind() {
+        replay(new FormatRaised(6), allowBehind("true"));
+        assertThat(next().isWithTombstones()).isFalse();
+
+        replay(new FormatRaised(7));
+        assertThat(next().isWithTombstones()).isTrue();
+
+        replay(allowBehind("false"));
+        assertThat(next().isWithTombstones()).isFalse();
+    }
+
+    private static MetaRecord allowBehind(String value) {
+        return new AppEnvsChanged(USERS, new TreeMap<>(Map.of("rocksdb.allow_ingest_behind", value)), List.of());
     }
 
     @Test

@@ -7,11 +7,14 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
+import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.meta.state.AppRecord;
 import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.PartitionRecord;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 import java.nio.file.Files;
@@ -64,6 +67,24 @@ final class ManifestPinningTest extends LeaderOfLoads {
                 root + "/c/wide/bulk_load_info",
                 ("{\"app_id\":2,\"app_name\":\"wide\",\"partition_count\":" + partitions + "}").getBytes(UTF_8));
         assertThat(start("wide", "many", "c", false).getErr().name()).isEqualTo("ERR_OK");
+    }
+
+    @Test
+    void tombstonesReplaceTheRowsOfAnAppOnlyOnceTheClusterWritesFormatSeven() throws Exception {
+        replay(new ClusterRecord.FormatRaised(6));
+        Files.writeString(
+                root.resolve("c/orders/1/bulk_load_metadata"),
+                "{\"files\":[],\"file_total_size\":0,\"merged_rows\":0,\"tombstones\":1}");
+        StartBulkLoadRequest replace = request("orders", "local", "c").setMode(LoadMode.REPLACE.getValue());
+
+        assertThat(call(AdminRpcs.START_BULK_LOAD, replace).getErr().name()).isEqualTo("ERR_OK");
+        await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_FAILED);
+        assertThat(query().getHintMsg()).contains("need format version 7", "--drop-tombstones");
+
+        replay(new ClusterRecord.FormatRaised(7));
+        await().until(() ->
+                call(AdminRpcs.START_BULK_LOAD, replace).getErr().name().equals("ERR_OK"));
+        await().until(() -> leader.state().loads().find(1).orElseThrow().isPinned());
     }
 
     /** B.13: a missing manifest is found by the leader. */

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.Timetag;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.transfer.TransferSlots;
@@ -247,13 +248,16 @@ final class UploadAttempt {
         int unseen = 0;
         report = says(SavePhase.WRITING, 0, 0);
         try (PartitionSink sink = way.open(node.stores().require(order.getProviderName()));
-                EngineSnapshot.Cursor cursor = rows.cursorOfAll()) {
+                EngineSnapshot.ForwardCursor cursor =
+                        order.isWithTombstones() ? rows.cursorWithTombstones() : rows.cursorOfAll()) {
             try {
                 sink.begin(this::onTakenOver);
                 for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
                     byte[] value = cursor.value();
                     byte[] key = cursor.key();
-                    if (!StoredValue.hasExpired(value, expiryNow)) {
+                    if (order.isWithTombstones() && Tombstone.matches(value)) {
+                        sink.add(key, value);
+                    } else if (!StoredValue.hasExpired(value, expiryNow)) {
                         sink.add(key, withPlausibleTimetag(value, timetagUsMax));
                         count++;
                     }

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -179,7 +180,10 @@ final class BehindFilter {
             return true;
         }
         byte[] value = existing.value();
-        if (value == null || !StoredValue.isValid(value) || StoredValue.expireTsSeconds(value) == StoredValue.NEVER) {
+        if (value == null || Tombstone.matches(value)) {
+            return false;
+        }
+        if (!StoredValue.isValid(value) || StoredValue.expireTsSeconds(value) == StoredValue.NEVER) {
             return false;
         }
         long expiry = Integer.toUnsignedLong(StoredValue.expireTsSeconds(value));

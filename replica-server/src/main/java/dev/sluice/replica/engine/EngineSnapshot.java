@@ -20,22 +20,31 @@ public interface EngineSnapshot extends AutoCloseable {
         return cursor();
     }
 
+    /**
+     * Like {@link #cursorOfAll}, but an engine that allows loads of mode {@code behind} also returns each deleted key, with the value
+     * of a {@link dev.sluice.bulkload.rows.Tombstone}. One thread must open, use and close the cursor.
+     */
+    ForwardCursor cursorWithTombstones();
+
     @Override
     void close();
 
-    /** A position among the rows. */
-    interface Cursor extends AutoCloseable {
-        /** Moves to the first row at or behind the key. */
-        void seek(byte[] key);
-
+    /** A position among the rows that can move in both directions. */
+    interface Cursor extends ForwardCursor {
         /** Moves to the last row at or before the key. */
         void seekForPrevious(byte[] key);
+
+        void previous();
+    }
+
+    /** A position among the rows. */
+    interface ForwardCursor extends AutoCloseable {
+        /** Moves to the first row at or behind the key. */
+        void seek(byte[] key);
 
         boolean isValid();
 
         void next();
-
-        void previous();
 
         byte[] key();
 

@@ -27,6 +27,7 @@ final class ExistingRows implements AutoCloseable {
     private final PerfLevel perfLevelBefore;
     private final PerfContext counters;
     private final Snapshot snapshot;
+    private final boolean ownsSnapshot;
     private BoundedIterator rows;
 
     /**
@@ -37,13 +38,24 @@ final class ExistingRows implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(byte @Nullable [] value) {}
 
+    /** The rows as they are now. */
     ExistingRows(RocksDB db, ColumnFamilyHandle family) {
+        this(db, family, db.getSnapshot(), true);
+    }
+
+    /** @param snapshot released by the caller, after this is closed */
+    ExistingRows(RocksDB db, ColumnFamilyHandle family, Snapshot snapshot) {
+        this(db, family, snapshot, false);
+    }
+
+    private ExistingRows(RocksDB db, ColumnFamilyHandle family, Snapshot snapshot, boolean ownsSnapshot) {
         this.db = db;
         this.family = family;
         perfLevelBefore = db.getPerfLevel();
         db.setPerfLevel(PerfLevel.ENABLE_COUNT);
         counters = db.getPerfContext();
-        snapshot = db.getSnapshot();
+        this.snapshot = snapshot;
+        this.ownsSnapshot = ownsSnapshot;
         rows = new BoundedIterator(INITIAL_KEY_BYTES);
     }
 
@@ -56,26 +68,48 @@ final class ExistingRows implements AutoCloseable {
     /** The first row between the keys, both included, or else a tombstone there; null if there is neither. */
     @Nullable
     Entry findAny(byte[] first, byte[] last) throws RocksDBException {
-        if (last.length >= rows.boundBytes.capacity()) {
+        long tombstonesBefore = skippedTombstones();
+        RocksIterator iterator = seek(first, last, true);
+        if (iterator.isValid()) {
+            return new Entry(iterator.value());
+        }
+        iterator.status();
+        return skippedTombstones() > tombstonesBefore ? new Entry(null) : null;
+    }
+
+    /**
+     * The key at which a seek stops that starts at {@code first} and is bounded by the larger key {@code end}: the first row, or else
+     * the last entry that it skipped, or else {@code first}. See {@link TombstoneCursor}.
+     */
+    byte[] findStop(byte[] first, byte[] end) throws RocksDBException {
+        RocksIterator iterator = seek(first, end, false);
+        iterator.status();
+        return iterator.key();
+    }
+
+    /** The number of deleted keys that all iterators of this thread have skipped so far. */
+    long skippedTombstones() {
+        return counters.getInternalDeleteSkippedCount();
+    }
+
+    private RocksIterator seek(byte[] first, byte[] end, boolean includesEnd) {
+        if (end.length >= rows.boundBytes.capacity()) {
             rows.close();
-            rows = new BoundedIterator(2 * last.length);
+            rows = new BoundedIterator(2 * end.length);
         }
-        long tombstonesBefore = counters.getInternalDeleteSkippedCount();
-        // The bound is exclusive: the smallest key after the last one.
-        rows.boundBytes.clear().put(last).put((byte) 0);
-        rows.bound.setLength(last.length + 1);
+        // RocksDB's bound is exclusive. With a zero byte appended, it is the smallest key after the end.
+        rows.boundBytes.clear().put(end).put((byte) 0);
+        rows.bound.setLength(includesEnd ? end.length + 1 : end.length);
         rows.iterator.seek(first);
-        if (rows.iterator.isValid()) {
-            return new Entry(rows.iterator.value());
-        }
-        rows.iterator.status();
-        return counters.getInternalDeleteSkippedCount() > tombstonesBefore ? new Entry(null) : null;
+        return rows.iterator;
     }
 
     @Override
     public void close() {
         rows.close();
-        db.releaseSnapshot(snapshot);
+        if (ownsSnapshot) {
+            db.releaseSnapshot(snapshot);
+        }
         db.setPerfLevel(perfLevelBefore);
     }
 

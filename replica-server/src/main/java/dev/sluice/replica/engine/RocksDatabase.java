@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.file.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -275,6 +276,11 @@ final class RocksDatabase implements AutoCloseable {
 
     boolean allowsBehind() {
         return settings.database().allowIngestBehind();
+    }
+
+    /** Null in place of a tombstone that a restore ingested: to readers it is a deleted key. */
+    byte @Nullable [] hideTombstone(byte @Nullable [] value) {
+        return value != null && Tombstone.matches(value) && allowsBehind() ? null : value;
     }
 
     /** What a compaction below level 0 takes at a time, about. */

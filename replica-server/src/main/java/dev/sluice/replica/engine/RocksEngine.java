@@ -388,7 +388,7 @@ final class RocksEngine implements Engine {
     public byte @Nullable [] get(byte[] key) {
         Generation read = generations.pinCurrent();
         try {
-            return database.db().get(read.family(), database.readOptions(), key);
+            return database.hideTombstone(database.db().get(read.family(), database.readOptions(), key));
         } catch (RocksDBException e) {
             throw failure(directory, "a row cannot be read", e);
         } finally {
@@ -410,7 +410,7 @@ final class RocksEngine implements Engine {
         try {
             byte[] value = database.db().get(read.family(), options, key);
             // RocksDB gives an empty value if a file is not open yet, as after an ingest.
-            return value == null || value.length > 0 ? value : NOT_IN_MEMORY;
+            return value == null || value.length > 0 ? database.hideTombstone(value) : NOT_IN_MEMORY;
         } catch (RocksDBException e) {
             // A block is not in memory, or is damaged: whoever reads it with the disk finds out which.
             return NOT_IN_MEMORY;

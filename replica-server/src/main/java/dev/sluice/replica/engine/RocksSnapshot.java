@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import java.nio.file.Path;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ final class RocksSnapshot implements EngineSnapshot {
     public byte @Nullable [] get(byte[] key) {
         pin();
         try {
-            return database.db().get(generation.family(), options, key);
+            return database.hideTombstone(database.db().get(generation.family(), options, key));
         } catch (RocksDBException e) {
             throw RocksEngine.failure(directory, "a row cannot be read", e);
         } finally {
@@ -68,6 +69,15 @@ final class RocksSnapshot implements EngineSnapshot {
     }
 
     @Override
+    public ForwardCursor cursorWithTombstones() {
+        if (!database.allowsBehind()) {
+            return cursorOfAll();
+        }
+        pin();
+        return new TombstoneCursor(directory, database.db(), generation.family(), all, pins::unpin);
+    }
+
+    @Override
     public void close() {
         pins.close();
     }
@@ -89,6 +99,9 @@ final class RocksSnapshot implements EngineSnapshot {
 
     private final class RocksCursor implements Cursor {
         private final RocksIterator iterator;
+        /** Null if the engine keeps no tombstones. */
+        private final byte @Nullable [] header = database.allowsBehind() ? new byte[Tombstone.BYTES] : null;
+
         private boolean closed;
 
         RocksCursor(RocksIterator iterator) {
@@ -99,14 +112,14 @@ final class RocksSnapshot implements EngineSnapshot {
         public void seek(byte[] key) {
             requireOpen();
             iterator.seek(key);
-            requireUndamaged();
+            skipTombstones(true);
         }
 
         @Override
         public void seekForPrevious(byte[] key) {
             requireOpen();
             iterator.seekForPrev(key);
-            requireUndamaged();
+            skipTombstones(false);
         }
 
         @Override
@@ -118,14 +131,14 @@ final class RocksSnapshot implements EngineSnapshot {
         public void next() {
             requireRow();
             iterator.next();
-            requireUndamaged();
+            skipTombstones(true);
         }
 
         @Override
         public void previous() {
             requireRow();
             iterator.prev();
-            requireUndamaged();
+            skipTombstones(false);
         }
 
         @Override
@@ -147,6 +160,21 @@ final class RocksSnapshot implements EngineSnapshot {
                 iterator.close();
                 pins.unpin();
             }
+        }
+
+        /** RocksDB skips its own tombstones. Those that a restore ingested must not count towards the limits of reads either. */
+        private void skipTombstones(boolean isForward) {
+            while (header != null
+                    && iterator.isValid()
+                    && iterator.value(header) == header.length
+                    && Tombstone.matches(header)) {
+                if (isForward) {
+                    iterator.next();
+                } else {
+                    iterator.prev();
+                }
+            }
+            requireUndamaged();
         }
 
         private void requireOpen() {

@@ -171,6 +171,11 @@ public final class EpochSnapshots {
         }
 
         @Override
+        public ForwardCursor cursorWithTombstones() {
+            return taken.cursorWithTombstones();
+        }
+
+        @Override
         public void close() {}
     }
 }

@@ -10,6 +10,7 @@ import dev.sluice.common.file.DiskLedger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,11 +24,15 @@ record Repacking(NodeLoads node, String where, StagingRules rules) {
     List<Path> repack(StagingDirectory directory, Manifest manifest, StopSignal stop)
             throws SourceException, StoppedException, IOException {
         List<Path> sources = directory.paths(manifest);
-        List<Path> repacked = tryTo(directory, manifest, sources, stop);
+        Optional<List<Path>> repacked = tryTo(directory, manifest, sources, stop);
         node.faults().reached(REPACKED);
-        if (!repacked.isEmpty()) {
-            LOG.info("{}: {} files are repacked as {}", where, sources.size(), repacked.size());
-            return repacked;
+        if (repacked.isPresent()) {
+            LOG.info(
+                    "{}: {} files are repacked as {}",
+                    where,
+                    sources.size(),
+                    repacked.get().size());
+            return repacked.get();
         }
         // What was given up may be in the way of what needs the disk.
         node.files().deleteTree(directory.repacked());
@@ -35,7 +40,8 @@ record Repacking(NodeLoads node, String where, StagingRules rules) {
         return sources;
     }
 
-    private List<Path> tryTo(StagingDirectory directory, Manifest manifest, List<Path> sources, StopSignal stop)
+    private Optional<List<Path>> tryTo(
+            StagingDirectory directory, Manifest manifest, List<Path> sources, StopSignal stop)
             throws SourceException, StoppedException, IOException {
         node.files().deleteTree(directory.repacked());
         node.files().createDirectories(directory.repacked());
@@ -48,11 +54,17 @@ record Repacking(NodeLoads node, String where, StagingRules rules) {
                 throw e;
             }
             LOG.warn("{}: {} files are not repacked: {}", where, sources.size(), e.getMessage());
-            return List.of();
+            return Optional.empty();
         }
         try {
-            List<Path> repacked = node.repacker()
-                    .repack(sources, directory.repacked(), rules.repackedBytes(manifest), claim::written, stop);
+            Optional<List<Path>> repacked = node.repacker()
+                    .repack(
+                            sources,
+                            directory.repacked(),
+                            rules.repackedBytes(manifest),
+                            rules.keepsTombstones(),
+                            claim::written,
+                            stop);
             if (repacked.isEmpty()) {
                 LOG.warn("{}: {} files are not repacked, too many overlap", where, sources.size());
             }

@@ -21,8 +21,11 @@ import java.util.stream.IntStream;
  */
 final class StagedMark {
     private static final String SUFFIX = ".staged";
+    /** Ends the mark if repacking left no file. Otherwise a count of 0 means that the files were not repacked. */
+    private static final String NO_ROWS = " no-rows";
     /** Format, digest of the manifest, whether full checks were run, and of repacked files how many and their bytes. */
-    private static final Pattern FORMAT = Pattern.compile("2 (\\S+) (true|false) (\\d{1,6}) (\\d{1,18})\n");
+    private static final Pattern FORMAT =
+            Pattern.compile("2 (\\S+) (true|false) (\\d{1,6}) (\\d{1,18})(" + NO_ROWS + ")?\n");
 
     private static final int BYTES_MAX = 1024;
 
@@ -77,7 +80,7 @@ final class StagedMark {
         if (bytes(repacked) != Long.parseLong(words.group(4))) {
             return part;
         }
-        List<Path> taken = repacked.isEmpty() ? directory.paths(manifest.get()) : repacked;
+        List<Path> taken = repacked.isEmpty() && words.group(5) == null ? directory.paths(manifest.get()) : repacked;
         return new Found(
                 loadId, Optional.of(new StagedSet(manifest.get(), taken)), Boolean.parseBoolean(words.group(2)));
     }
@@ -112,8 +115,10 @@ final class StagedMark {
         files.delete(temporary);
         List<Path> repacked =
                 staged.files().equals(staging(loadId).paths(staged.manifest())) ? List.of() : staged.files();
+        boolean hasNoRows =
+                staged.files().isEmpty() && !staged.manifest().files().isEmpty();
         String text = "2 " + staged.manifest().digest() + " " + fullChecks + " " + repacked.size() + " "
-                + bytes(repacked) + "\n";
+                + bytes(repacked) + (hasNoRows ? NO_ROWS : "") + "\n";
         try (FileSystem.File file = files.create(temporary)) {
             file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
             file.sync();

@@ -216,7 +216,7 @@ final class Work {
 
     /** A replica keeps its manifest until the load ends. It needs no layers, and the digest does not cover them. */
     private static Manifest withoutLayers(Manifest manifest) {
-        return new Manifest(manifest.files(), manifest.mergedRows(), List.of());
+        return new Manifest(manifest.files(), manifest.mergedRows(), List.of(), manifest.tombstones());
     }
 
     private Manifest readManifest(PartitionSource source) throws SourceException, StoppedException {

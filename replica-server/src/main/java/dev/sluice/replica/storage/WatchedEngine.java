@@ -238,19 +238,43 @@ final class WatchedEngine implements Engine {
         }
 
         @Override
+        public ForwardCursor cursorWithTombstones() {
+            return new WatchedForwardCursor(watch(snapshot::cursorWithTombstones));
+        }
+
+        @Override
         public void close() {
             snapshot.close();
         }
     }
 
-    private final class WatchedCursor implements EngineSnapshot.Cursor {
-        private final EngineSnapshot.Cursor cursor;
+    private final class WatchedCursor extends WatchedForwardCursor implements EngineSnapshot.Cursor {
+        private final EngineSnapshot.Cursor reversible;
 
         private WatchedCursor(EngineSnapshot.Cursor cursor) {
+            super(cursor);
+            this.reversible = cursor;
+        }
+
+        @Override
+        public void seekForPrevious(byte[] key) {
+            move(() -> reversible.seekForPrevious(key));
+        }
+
+        @Override
+        public void previous() {
+            move(reversible::previous);
+        }
+    }
+
+    private class WatchedForwardCursor implements EngineSnapshot.ForwardCursor {
+        private final EngineSnapshot.ForwardCursor cursor;
+
+        private WatchedForwardCursor(EngineSnapshot.ForwardCursor cursor) {
             this.cursor = cursor;
         }
 
-        private void move(Runnable step) {
+        final void move(Runnable step) {
             watch(() -> {
                 step.run();
                 return true;
@@ -263,11 +287,6 @@ final class WatchedEngine implements Engine {
         }
 
         @Override
-        public void seekForPrevious(byte[] key) {
-            move(() -> cursor.seekForPrevious(key));
-        }
-
-        @Override
         public boolean isValid() {
             return cursor.isValid();
         }
@@ -275,11 +294,6 @@ final class WatchedEngine implements Engine {
         @Override
         public void next() {
             move(cursor::next);
-        }
-
-        @Override
-        public void previous() {
-            move(cursor::previous);
         }
 
         @Override

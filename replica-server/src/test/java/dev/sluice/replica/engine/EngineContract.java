@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -11,9 +12,11 @@ import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -21,13 +24,19 @@ import org.junit.jupiter.api.Test;
 
 /** What every engine does. */
 abstract class EngineContract {
+    private static final String DELETED = "(deleted)";
+
     abstract EngineFactory factory();
 
     /** A directory that does not exist, in one that does. */
     abstract Path directory(String name);
 
     /** Stages a file of rows, given in key order. */
-    abstract Path stage(String name, Map<String, String> rows);
+    abstract Path stage(String name, List<RowChange> rows);
+
+    final Path stage(String name, Map<String, String> rows) {
+        return stage(name, changes(rows));
+    }
 
     abstract void deleteStaged(Path staged);
 
@@ -680,6 +689,101 @@ abstract class EngineContract {
                 assertThat(get(engine, "b")).isEqualTo("behind");
             }
         }
+    }
+
+    /** Wherever a tombstone is stored, however many versions its key has, and whatever is written after the snapshot. */
+    @Test
+    void aSnapshotListsExactlyItsRowsAndDeletedKeys() {
+        for (int seed = 0; seed < 12; seed++) {
+            Random random = new Random(seed);
+            SortedMap<String, String> expected = new TreeMap<>();
+            Map<EngineSnapshot, SortedMap<String, String>> snapshots = new LinkedHashMap<>();
+            try (Engine engine = factory().open(directory("seed-" + seed), true)) {
+                for (int decree = 1; decree <= 600; decree++) {
+                    // Some keys are prefixes of others, or their direct successors, and some are long.
+                    String key = "k" + random.nextInt(seed % 3 == 0 ? 4 : 80)
+                            + List.of("", "\0", "x".repeat(700)).get(random.nextInt(3));
+                    boolean isDelete = random.nextInt(4) <= seed % 4;
+                    engine.apply(decree, List.of(isDelete ? remove(key) : put(key, "v" + decree)));
+                    expected.put(key, isDelete ? DELETED : "v" + decree);
+                    if (random.nextInt(60) == 0) {
+                        snapshots.put(engine.snapshot(), new TreeMap<>(expected));
+                    } else if (random.nextInt(200) == 0) {
+                        engine.flush();
+                    } else if (random.nextInt(400) == 0) {
+                        engine.compact(Engine.ANY_LEVEL, true);
+                    }
+                }
+                snapshots.put(engine.snapshot(), expected);
+                for (var each : snapshots.entrySet()) {
+                    try (EngineSnapshot snapshot = each.getKey()) {
+                        assertThat(entries(snapshot)).as("seed %d", seed).containsExactlyEntriesOf(each.getValue());
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    void anEngineThatDoesNotAllowLoadsBehindListsNoDeletedKey() {
+        try (Engine engine = open()) {
+            engine.apply(1, List.of(put("a", "1"), remove("b")));
+            try (EngineSnapshot snapshot = engine.snapshot()) {
+                assertThat(entries(snapshot)).isEqualTo(Map.of("a", "1"));
+            }
+        }
+    }
+
+    @Test
+    void theTombstonesOfARestoreActAsDeletedKeys() {
+        long timeMs = 1_700_000_000_000L;
+        Path restored =
+                stage("1", List.of(tombstone("a"), put("b", "row"), tombstone("c"), tombstone("d"), tombstone("e")));
+        Path copy = directory("copy");
+        try (Engine engine = openForBehind()) {
+            engine.publish(1, replacement(1), List.of(restored));
+            engine.apply(2, List.of(put("d", "written"), remove("f")));
+            assertThat(engine.removeExpired(List.of(bytes("a")), StoredValue.expiryNow(timeMs)))
+                    .isZero();
+            engine.compact(Engine.ANY_LEVEL, true);
+            engine.checkpoint(copy);
+        }
+        try (Engine learner = factory().open(copy, true)) {
+            Path file = stage("2", Map.of("a", "behind", "c", "behind", "d", "behind", "f", "behind", "g", "behind"));
+            learner.publish(3, new Publish(2, LoadMode.BEHIND, timeMs, "digest"), List.of(file));
+
+            assertThat(rows(learner)).isEqualTo(Map.of("b", "row", "d", "written", "g", "behind"));
+            assertThat(learner.get(bytes("a"))).isNull();
+            assertThat(learner.getFromMemory(bytes("a"))).isIn(null, ReadableRows.NOT_IN_MEMORY);
+            try (EngineSnapshot snapshot = learner.snapshot();
+                    EngineSnapshot.Cursor cursor = snapshot.cursor()) {
+                assertThat(snapshot.get(bytes("a"))).isNull();
+                cursor.seekForPrevious(bytes("f"));
+                assertThat(cursor.key()).isEqualTo(bytes("d"));
+                cursor.previous();
+                assertThat(cursor.key()).isEqualTo(bytes("b"));
+                assertThat(entries(snapshot))
+                        .isEqualTo(Map.of(
+                                "a", DELETED, "b", "row", "c", DELETED, "d", "written", "e", DELETED, "f", DELETED, "g",
+                                "behind"));
+            }
+        }
+    }
+
+    private static RowChange tombstone(String key) {
+        return new RowChange(bytes(key), Tombstone.value());
+    }
+
+    /** In the order of the cursor. */
+    private static Map<String, String> entries(EngineSnapshot snapshot) {
+        Map<String, String> entries = new LinkedHashMap<>();
+        try (EngineSnapshot.ForwardCursor cursor = snapshot.cursorWithTombstones()) {
+            for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
+                String value = Tombstone.matches(cursor.value()) ? DELETED : new String(cursor.value(), UTF_8);
+                assertThat(entries.put(new String(cursor.key(), UTF_8), value)).isNull();
+            }
+        }
+        return entries;
     }
 
     @Test

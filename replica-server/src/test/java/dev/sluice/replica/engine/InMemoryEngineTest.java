@@ -34,9 +34,9 @@ final class InMemoryEngineTest extends EngineContract {
     }
 
     @Override
-    Path stage(String name, Map<String, String> rows) {
+    Path stage(String name, List<RowChange> rows) {
         Path path = Path.of("/replica", "staged-" + name + ".sst");
-        staged.put(path, changes(rows));
+        staged.put(path, rows);
         try (FileSystem.File file = files.create(path)) {
             file.sync();
             files.syncDirectory(Path.of("/replica"));

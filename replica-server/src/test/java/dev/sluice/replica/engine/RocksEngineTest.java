@@ -63,8 +63,8 @@ final class RocksEngineTest extends EngineContract {
     }
 
     @Override
-    Path stage(String name, Map<String, String> rows) {
-        return Ssts.write(parent.resolve("staged-" + name + ".sst"), changes(rows));
+    Path stage(String name, List<RowChange> rows) {
+        return Ssts.write(parent.resolve("staged-" + name + ".sst"), rows);
     }
 
     @Override

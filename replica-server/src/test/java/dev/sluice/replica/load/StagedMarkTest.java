@@ -58,6 +58,14 @@ class StagedMarkTest {
         assertThat(files.list(DIRECTORY)).isEmpty();
     }
 
+    /** The manifest's files hold only tombstones then, which a merge must not ingest. */
+    @Test
+    void aRepackThatLeftNoFileIsNotMistakenForNoRepack() throws IOException {
+        StagedSet set = new StagedSet(manifest, List.of());
+        mark.write(LOAD, set, true);
+        assertThat(mark.findNewest().orElseThrow().staged()).contains(set);
+    }
+
     @Test
     void withoutOneOfTheRepackedFilesNothingIsStaged() throws IOException {
         StagedSet set = repacked();

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.rows.ChangedRows;
 import dev.sluice.bulkload.rows.MergeCursor;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstException;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.sst.SstOptions;
@@ -58,6 +59,7 @@ public final class PartitionUpload implements PartitionSink {
     private @Nullable ChangedRows changed;
     private long changedBytes;
     private long rowCount;
+    private long tombstones;
     private long rowBytes;
     private boolean isKept;
 
@@ -201,7 +203,11 @@ public final class PartitionUpload implements PartitionSink {
 
     @Override
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
-        rowCount++;
+        if (Tombstone.matches(storedValue)) {
+            tombstones++;
+        } else {
+            rowCount++;
+        }
         rowBytes += storedKey.length + storedValue.length;
         try {
             changed().add(storedKey, storedValue);
@@ -225,7 +231,8 @@ public final class PartitionUpload implements PartitionSink {
         }
         List<SstFile> newFiles = rows.finish().files();
         List<SstFile> newKeys = keys.finish().files();
-        Manifest manifest = kept.with(newFiles, changedBytes, newKeys, rowCount, rowBytes);
+        Manifest manifest =
+                kept.with(newFiles, changedBytes, newKeys, rowCount, rowBytes).withTombstones(rowCount, tombstones);
         set.put(partitionIndex, manifest);
         return manifest;
     }

@@ -11,6 +11,7 @@ import dev.sluice.bulkload.fileset.SetSignature;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.KeyText;
 import dev.sluice.bulkload.rows.Timetag;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstException;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.store.BlockStore;
@@ -97,6 +98,16 @@ public final class FileSetResharder {
      */
     public BuildResult reshard(StopSignal stop, Consumer<BuildProgress> listener)
             throws SourceException, IOException, StoppedException {
+        return reshard(true, stop, listener);
+    }
+
+    /**
+     * Writes the new set with or without the deleted keys that an app checkpoint records.
+     *
+     * @throws SourceException if the old set is not right
+     */
+    public BuildResult reshard(boolean keepsTombstones, StopSignal stop, Consumer<BuildProgress> listener)
+            throws SourceException, IOException, StoppedException {
         List<Manifest> manifests = from.readAll().manifests();
         SetWriter set =
                 new SetWriter(store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
@@ -104,7 +115,8 @@ public final class FileSetResharder {
         Path temporary = Files.createTempDirectory(options.temporaryDirectory(), "sluice-reshard-");
         boolean isComplete = false;
         try {
-            BuildResult result = new Pass(set, manifests, temporary, stop, new BuildMeter(listener)).run();
+            BuildResult result =
+                    new Pass(set, manifests, keepsTombstones, temporary, stop, new BuildMeter(listener)).run();
             BulkLoadInfo info = options.info().withManifests(result.manifests());
             set.commit(
                     options.signingKey()
@@ -125,16 +137,25 @@ public final class FileSetResharder {
 
     private final class Pass {
         private final List<Manifest> manifests;
+        private final boolean keepsTombstones;
         private final PartitionWriter writer;
         private final StopSignal stop;
         private final BuildMeter meter;
         private final Manifest[] written = new Manifest[options.info().partitionCount()];
+        private final long[] tombstones = new long[written.length];
         private long rows;
         private long duplicates;
 
-        Pass(SetWriter set, List<Manifest> manifests, Path temporary, StopSignal stop, BuildMeter meter) {
+        Pass(
+                SetWriter set,
+                List<Manifest> manifests,
+                boolean keepsTombstones,
+                Path temporary,
+                StopSignal stop,
+                BuildMeter meter) {
             String buildName = BuildName.of(options.nowWallMs());
             this.manifests = manifests;
+            this.keepsTombstones = keepsTombstones;
             this.writer = new PartitionWriter(set, buildName, options.sst(), temporary, meter);
             this.stop = stop;
             this.meter = meter;
@@ -163,7 +184,10 @@ public final class FileSetResharder {
                 }
                 deal(files, targets, groups, rest);
                 for (int i = 0; i < targets.size(); i++) {
-                    written[rest + i * groups] = targets.get(i).finish();
+                    int partition = rest + i * groups;
+                    PartitionWriter.Target target = targets.get(i);
+                    written[partition] = target.finish()
+                            .withTombstones(target.rows() - tombstones[partition], tombstones[partition]);
                 }
             } finally {
                 for (PartitionWriter.Target target : targets) {
@@ -179,7 +203,7 @@ public final class FileSetResharder {
                 throws SourceException, IOException, StoppedException {
             long reported = 0;
             long here = 0;
-            try (SstMerge merged = new SstMerge(files)) {
+            try (SstMerge merged = new SstMerge(files, keepsTombstones)) {
                 while (merged.next()) {
                     byte[] key = merged.key();
                     int partition = StoredKey.isValid(key)
@@ -192,8 +216,12 @@ public final class FileSetResharder {
                                         + " is in a partition that it does not belong to (sluice fileset verify tells"
                                         + " more)");
                     }
-                    targets.get(partition / groups).add(key, stored(key, merged.value()));
-                    if (++here % ROWS_BETWEEN_REPORTS == 0) {
+                    byte[] value = stored(key, merged.value());
+                    targets.get(partition / groups).add(key, value);
+                    if (Tombstone.matches(value)) {
+                        tombstones[partition]++;
+                        stop.throwIfStopped();
+                    } else if (++here % ROWS_BETWEEN_REPORTS == 0) {
                         stop.throwIfStopped();
                         meter.onRowsWritten(here - reported);
                         reported = here;

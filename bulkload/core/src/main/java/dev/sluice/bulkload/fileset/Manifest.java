@@ -29,10 +29,11 @@ import java.util.stream.Stream;
  *
  * @param files with rows
  * @param mergedRows how many rows there are once deletion marks and what they and later rows hide are gone; only where there are
- *     several layers
+ *     several layers or tombstones
  * @param layers which files came with which checkpoint, oldest first; empty if the set does not say. No load needs them
+ * @param tombstones how many keys of the merged files are recorded as deleted by a client; they are not counted as rows
  */
-public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer> layers) {
+public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer> layers, long tombstones) {
     /** Largest manifest that is read. */
     public static final int BYTES_MAX = 32 * 1024 * 1024;
 
@@ -44,18 +45,28 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
 
     private static final String FILES = "files";
     private static final String MERGED_ROWS = "merged_rows";
+    private static final String TOMBSTONES = "tombstones";
     private static final String LAYERS = "layers";
     private static final String KEYS = "keys";
 
     public Manifest {
         files = List.copyOf(files);
         layers = List.copyOf(layers);
+        if (tombstones < 0 || (tombstones > 0 && mergedRows.isEmpty())) {
+            throw new IllegalArgumentException(
+                    tombstones + " tombstones, expected 0, or more together with the number of merged rows");
+        }
         Set<SstFileName> names = new HashSet<>();
         for (SstFile file : allFiles(files, layers)) {
             if (!names.add(file.name())) {
                 throw new IllegalArgumentException("file " + file.name() + " is listed twice");
             }
         }
+    }
+
+    /** Without tombstones. */
+    public Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer> layers) {
+        this(files, mergedRows, layers, 0);
     }
 
     /** Of files with rows only. */
@@ -68,8 +79,13 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         return new Manifest(files, layers.size() > 1 ? OptionalLong.of(rows) : OptionalLong.empty(), layers);
     }
 
+    /** The same files, which hold that many rows and tombstones once they are merged. Unchanged if there is no tombstone. */
+    public Manifest withTombstones(long rows, long count) {
+        return count == 0 ? this : new Manifest(files, OptionalLong.of(rows), layers, count);
+    }
+
     /**
-     * True if deletion marks may be among the rows. They are right only where no other rows are below them: whoever adds the rows to
+     * True if deletion marks or tombstones may be among the rows. They are right only where no other rows are below them: whoever adds the rows to
      * others merges the files first.
      */
     public boolean hasDeletionMarks() {
@@ -98,7 +114,8 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
                                 layer.files(),
                                 layer.rowBytes(),
                                 layer.keys().stream().map(next).toList()))
-                        .toList());
+                        .toList(),
+                tombstones);
     }
 
     /** Reads the JSON of the file at the path, which is for messages only. */
@@ -123,7 +140,11 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         }
         OptionalLong mergedRows =
                 json.has(MERGED_ROWS) ? OptionalLong.of(json.requireLong(MERGED_ROWS)) : OptionalLong.empty();
-        return new Manifest(files, mergedRows, parseLayers(json, files.size()));
+        long tombstones = json.has(TOMBSTONES) ? json.requireLong(TOMBSTONES) : 0;
+        if (tombstones > 0 && mergedRows.isEmpty()) {
+            throw json.fault(TOMBSTONES, "is valid only together with " + MERGED_ROWS);
+        }
+        return new Manifest(files, mergedRows, parseLayers(json, files.size()), tombstones);
     }
 
     /** Converts at most {@link #FILES_MAX} entries. */
@@ -207,6 +228,9 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
             if (mergedRows.isPresent()) {
                 json.writeNumberField(MERGED_ROWS, mergedRows.getAsLong());
             }
+            if (tombstones > 0) {
+                json.writeNumberField(TOMBSTONES, tombstones);
+            }
             if (!writtenLayers.isEmpty()) {
                 json.writeArrayFieldStart(LAYERS);
                 for (Layer layer : writtenLayers) {
@@ -249,7 +273,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
     /**
      * What a load pins, in lower-case hex: two manifests with the same digest name the same files with the same content in
      * the same order, however their JSON is laid out. It leaves out the layers, which no load needs, and has {@link #mergedRows}: so
-     * readers that know neither take a set of one layer, and refuse one of several.
+     * readers that know neither take a set of one layer, and refuse one of several. Likewise it has {@link #tombstones}.
      */
     public String digest() {
         try {

@@ -15,7 +15,9 @@ public final class PegasusFaults {
         if (info.appId() == BulkLoadInfo.UNBOUND) {
             faults.add("app_id is 0, expected that of the app (fileset build --app-id)");
         }
-        if (manifests.stream().anyMatch(Manifest::hasDeletionMarks)) {
+        if (manifests.stream().anyMatch(manifest -> manifest.tombstones() > 0)) {
+            faults.add("it has tombstones (fileset reshard --drop-tombstones removes them)");
+        } else if (manifests.stream().anyMatch(Manifest::hasDeletionMarks)) {
             faults.add("it has layers with deletion marks (fileset reshard makes one of them)");
         }
         List<Integer> withoutBytes = new ArrayList<>();

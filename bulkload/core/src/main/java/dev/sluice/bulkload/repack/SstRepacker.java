@@ -11,6 +11,7 @@ import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /** Repacks SST files by one merge. Keeps a block and the index of each overlapping file in memory, at most 500 of them. */
@@ -24,13 +25,18 @@ public final class SstRepacker implements Repacker {
     }
 
     @Override
-    public List<Path> repack(
-            List<Path> sources, Path directory, long targetBytes, LongConsumer onWritten, StopSignal stop)
+    public Optional<List<Path>> repack(
+            List<Path> sources,
+            Path directory,
+            long targetBytes,
+            boolean keepsTombstones,
+            LongConsumer onWritten,
+            StopSignal stop)
             throws SourceException, StoppedException, IOException {
         List<Path> written;
         int told = 0;
         SstOptions options = new SstOptions(targetBytes, SstOptions.DEFAULTS.compression());
-        try (SstMerge rows = new SstMerge(sources);
+        try (SstMerge rows = new SstMerge(sources, keepsTombstones);
                 SstWriter writer = new SstWriter(number -> directory.resolve(Repacker.fileName(number)), options)) {
             for (long count = 1; rows.next(); count++) {
                 writer.add(rows.key(), rows.value());
@@ -44,7 +50,7 @@ public final class SstRepacker implements Repacker {
             written = writer.finish();
         } catch (SstException e) {
             if (e.isOfOverlap()) {
-                return List.of();
+                return Optional.empty();
             }
             throw e.fault();
         }
@@ -55,6 +61,6 @@ public final class SstRepacker implements Repacker {
             }
         }
         files.syncDirectory(directory);
-        return written;
+        return Optional.of(written);
     }
 }

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.DeletionMark;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.RowCursor;
+import dev.sluice.bulkload.rows.Tombstone;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import org.rocksdb.SstFileReaderIterator;
 
 /**
  * The rows of several SST files as one sequence; of rows with the same key the one in the last file stays, as when an engine
- * ingests the files in that order. Where that is a {@link DeletionMark} there is no row.
+ * ingests the files in that order. Where that is a {@link DeletionMark} or a {@link Tombstone} there is no row.
  *
  * <p>A file is open only from when its first row is the next to when its last one was given out, so that any number of files
  * that follow each other can be read; of files that overlap at most {@link #OPEN_MAX} at one key. Fails with {@link
@@ -41,11 +42,18 @@ public final class SstMerge implements RowCursor, AutoCloseable {
 
     private final List<FileRows> files = new ArrayList<>();
     private final MergeCursor merged;
+    private final boolean keepsTombstones;
     private int open;
     private long firstKeyBytes;
 
     /** Looks at the first row of each file. */
     public SstMerge(List<Path> paths) throws IOException {
+        this(paths, false);
+    }
+
+    /** Optionally returns tombstones among the rows, for callers that rewrite or verify the files. */
+    public SstMerge(List<Path> paths, boolean keepsTombstones) throws IOException {
+        this.keepsTombstones = keepsTombstones;
         paths.forEach(path -> files.add(new FileRows(path)));
         try {
             merged = new MergeCursor(files);
@@ -58,10 +66,14 @@ public final class SstMerge implements RowCursor, AutoCloseable {
     @Override
     public boolean next() throws IOException {
         boolean isThere = merged.next();
-        while (isThere && DeletionMark.isOne(merged.value())) {
+        while (isThere && isSkipped(merged.value())) {
             isThere = merged.next();
         }
         return isThere;
+    }
+
+    private boolean isSkipped(byte[] value) {
+        return DeletionMark.isOne(value) || (!keepsTombstones && Tombstone.matches(value));
     }
 
     @Override

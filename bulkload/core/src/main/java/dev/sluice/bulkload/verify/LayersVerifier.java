@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.ChangedRows;
 import dev.sluice.bulkload.rows.KeyText;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstException;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.work.StopSignal;
@@ -30,7 +31,8 @@ public final class LayersVerifier {
         int files = manifest.files().size();
         List<byte[]> wrong = new ArrayList<>();
         long count = 0;
-        try (SstMerge rows = new SstMerge(paths.subList(0, files));
+        long tombstones = 0;
+        try (SstMerge rows = new SstMerge(paths.subList(0, files), true);
                 SstMerge keys = new SstMerge(paths.subList(files, paths.size()))) {
             ChangedRows changed = new ChangedRows(keys, (key, value, digest) -> {
                 if (wrong.isEmpty()) {
@@ -38,8 +40,17 @@ public final class LayersVerifier {
                 }
             });
             while (wrong.isEmpty() && rows.next()) {
-                changed.add(rows.key(), rows.value());
-                if (++count % ROWS_BETWEEN_STOP_CHECKS == 0) {
+                byte[] value = rows.value();
+                // A resharded checkpoint has tombstones, but no digests.
+                if (!manifest.layers().isEmpty()) {
+                    changed.add(rows.key(), value);
+                }
+                if (Tombstone.matches(value)) {
+                    tombstones++;
+                } else {
+                    count++;
+                }
+                if ((count + tombstones) % ROWS_BETWEEN_STOP_CHECKS == 0) {
                     stop.throwIfStopped();
                 }
             }
@@ -59,6 +70,10 @@ public final class LayersVerifier {
                     name,
                     "has " + count + " rows, its manifest says "
                             + manifest.rows().getAsLong());
+        }
+        if (manifest.tombstones() != tombstones) {
+            throw SourceException.damaged(
+                    name, "has " + tombstones + " tombstones, its manifest says " + manifest.tombstones());
         }
     }
 }

@@ -96,7 +96,7 @@ public final class PartitionWriter {
             rows++;
         }
 
-        long rows() {
+        public long rows() {
             return rows;
         }
 

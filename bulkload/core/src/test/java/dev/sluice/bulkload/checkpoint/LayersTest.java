@@ -12,6 +12,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SavedApp;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockWriter;
@@ -22,6 +23,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.verify.LayersVerifier;
 import dev.sluice.bulkload.verify.PartitionVerifier;
 import dev.sluice.bulkload.verify.VerifyMode;
 import dev.sluice.bulkload.verify.VerifyRequest;
@@ -179,6 +181,40 @@ final class LayersTest {
                     .isEqualTo(each.getValue());
         }
         assertThat(layered).isPositive();
+    }
+
+    /** Enough checkpoints for the layers to be folded. A key is deleted, written again, or gone because it expired. */
+    @Test
+    void tombstonesSurviveLayersAndAreNeverReadAsRows() throws Exception {
+        fill(300, 100);
+        String tombstone = HEX.formatHex(Tombstone.value());
+        List<String> keys = List.copyOf(rows.keySet());
+        int layersBefore = 0;
+        boolean wasFolded = false;
+        for (int epoch = 1; epoch <= 10; epoch++) {
+            rows.put(keys.get(epoch), tombstone);
+            rows.put(keys.get(100 + epoch), tombstone);
+            rows.put(keys.get(99 + epoch), rows.get(keys.get(0)));
+            rows.remove(keys.get(200 + epoch));
+            Manifest manifest = save(epoch, epoch - 1);
+
+            TreeMap<String, String> visible = new TreeMap<>(rows);
+            visible.values().removeIf(tombstone::equals);
+            assertThat(read(location(epoch))).isEqualTo(visible);
+            assertThat(manifest.tombstones()).isEqualTo(epoch + 1);
+            try (PartitionCopies copies = new PartitionCopies(
+                    new FileSetSource(store, location(epoch)),
+                    new LocalFileSystem(),
+                    directory.resolve("all-" + epoch),
+                    clock)) {
+                LayersVerifier.verify("0", manifest, copies.fetch(0, new Manifest(manifest.allFiles()), stop), stop);
+            }
+            Manifest asOlderReleasesReadIt = new Manifest(manifest.files(), manifest.mergedRows(), manifest.layers());
+            assertThat(asOlderReleasesReadIt.digest()).isNotEqualTo(manifest.digest());
+            wasFolded |= manifest.layers().size() < layersBefore;
+            layersBefore = manifest.layers().size();
+        }
+        assertThat(wasFolded).isTrue();
     }
 
     /** The figure of docs/checkpoints.md. */

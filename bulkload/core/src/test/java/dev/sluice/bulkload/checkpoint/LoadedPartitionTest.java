@@ -12,6 +12,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
@@ -137,7 +138,7 @@ final class LoadedPartitionTest {
                 new PartitionCopies(source, new LocalFileSystem(), directory.resolve("read-" + epoch), clock)) {
             List<Path> paths = copies.fetch(0, new Manifest(manifest.allFiles()), stop);
             LayersVerifier.verify("0", manifest, paths, stop);
-            try (SstMerge found = new SstMerge(paths.subList(0, manifest.files().size()))) {
+            try (SstMerge found = new SstMerge(paths.subList(0, manifest.files().size()), true)) {
                 for (Map.Entry<Integer, byte[]> row : rows.entrySet()) {
                     assertThat(found.next()).isTrue();
                     assertThat(found.key()).isEqualTo(key(row.getKey()));
@@ -161,6 +162,23 @@ final class LoadedPartitionTest {
                 .facts()
                 .orElseThrow()
                 .rows();
+    }
+
+    /** As after a restore of an app that allows loads of mode behind. */
+    @Test
+    void tombstonesInTheLoadedFilesAreReused() throws Exception {
+        rows.put(1, Tombstone.value());
+        rows.put(2, Tombstone.value());
+        Parent loaded = load(files());
+        put(2, 3, "written");
+        rows.put(3, Tombstone.value());
+
+        Manifest saved = save(1, loaded);
+
+        assertThat(newestRows(saved)).isEqualTo(2);
+        assertThat(saved.tombstones()).isEqualTo(2);
+        assertThat(saved.rows()).hasValue(ROWS - 2);
+        assertHasTheRows(1);
     }
 
     @Test

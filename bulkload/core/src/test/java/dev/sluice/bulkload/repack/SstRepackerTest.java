@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
@@ -60,7 +62,8 @@ class SstRepackerTest {
                 sources.add(write(seed + "-" + i, rows));
             }
             Path own = Files.createDirectory(target.resolve("seed-" + seed));
-            List<Path> repacked = repacker.repack(sources, own, LARGE, bytes -> {}, new StopSignal());
+            List<Path> repacked = repacker.repack(sources, own, LARGE, false, bytes -> {}, new StopSignal())
+                    .orElseThrow();
             assertThat(repacked).containsExactly(own.resolve("0.sst"));
             assertThat(read(repacked)).as("seed " + seed).isEqualTo(expected);
         }
@@ -77,11 +80,33 @@ class SstRepackerTest {
             sources.add(write(Integer.toString(i), new TreeMap<>(rows)));
         }
         AtomicLong written = new AtomicLong();
-        List<Path> repacked = repacker.repack(sources, target, 4096, written::addAndGet, new StopSignal());
+        List<Path> repacked = repacker.repack(sources, target, 4096, false, written::addAndGet, new StopSignal())
+                .orElseThrow();
         assertThat(repacked).hasSizeBetween(2, 20);
         assertThat(repacked.get(1)).isEqualTo(target.resolve("1.sst"));
         assertThat(written).hasPositiveValue();
         assertThat(read(repacked)).isEqualTo(expected);
+    }
+
+    @Test
+    void tombstonesAreKeptOnlyIfAskedFor() throws Exception {
+        Path marks = directory.resolve("marks.sst");
+        try (SstWriter writer = new SstWriter(number -> marks, SstOptions.DEFAULTS)) {
+            writer.add("a".getBytes(UTF_8), Tombstone.value());
+            writer.add("b".getBytes(UTF_8), DeletionMark.value());
+            writer.finish();
+        }
+        List<Path> sources = List.of(write("rows", new TreeMap<>(Map.of("a", "v", "b", "v"))), marks);
+
+        assertThat(repacker.repack(sources, target, LARGE, false, bytes -> {}, new StopSignal()))
+                .contains(List.of());
+        List<Path> kept = repacker.repack(sources, target, LARGE, true, bytes -> {}, new StopSignal())
+                .orElseThrow();
+        try (SstMerge entries = new SstMerge(kept, true)) {
+            assertThat(entries.next()).isTrue();
+            assertThat(entries.value()).isEqualTo(Tombstone.value());
+            assertThat(entries.next()).isFalse();
+        }
     }
 
     /** The engine takes them as they are. */
@@ -91,7 +116,7 @@ class SstRepackerTest {
         for (int i = 0; i <= SstMerge.OPEN_MAX; i++) {
             sources.add(write(Integer.toString(i), new TreeMap<>(Map.of("a", "v", "z", "v"))));
         }
-        assertThat(repacker.repack(sources, target, LARGE, bytes -> {}, new StopSignal()))
+        assertThat(repacker.repack(sources, target, LARGE, false, bytes -> {}, new StopSignal()))
                 .isEmpty();
     }
 
@@ -107,7 +132,7 @@ class SstRepackerTest {
             writer.delete("b".getBytes(UTF_8));
             writer.finish();
         }
-        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, bytes -> {}, new StopSignal()))
+        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, false, bytes -> {}, new StopSignal()))
                 .isInstanceOf(SourceException.class)
                 .hasMessageContaining("deletes.sst: has 1 deletes, expected rows only");
     }
@@ -122,7 +147,7 @@ class SstRepackerTest {
         byte[] content = Files.readAllBytes(file);
         content[content.length / 3] ^= 1;
         Files.write(file, content);
-        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, bytes -> {}, new StopSignal()))
+        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, false, bytes -> {}, new StopSignal()))
                 .isInstanceOfSatisfying(
                         SourceException.class, e -> assertThat(e.code().name()).isEqualTo("ERR_CORRUPTION"))
                 .hasMessageContaining("damaged.sst");
@@ -137,7 +162,7 @@ class SstRepackerTest {
         Path file = write("many", rows);
         StopSignal stop = new StopSignal();
         stop.stop();
-        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, bytes -> {}, stop))
+        assertThatThrownBy(() -> repacker.repack(List.of(file), target, LARGE, false, bytes -> {}, stop))
                 .isInstanceOf(StoppedException.class);
         assertThat(target).isEmptyDirectory();
     }

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine.testing;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.Engine;
@@ -226,7 +227,7 @@ final class InMemoryEngine implements Engine {
     public synchronized EngineSnapshot snapshot() {
         requireOpen();
         users++;
-        return new InMemorySnapshot(EngineState.visible(current.rows()), this::leave, this::requireIntact);
+        return new InMemorySnapshot(current.rows(), this::leave, this::requireIntact);
     }
 
     @Override
@@ -408,12 +409,17 @@ final class InMemoryEngine implements Engine {
         List<List<RowChange>> rows = new ArrayList<>(staged.size());
         for (Path file : staged) {
             try {
-                rows.add(stagedRows.read(file));
+                rows.add(stagedRows.read(file).stream().map(this::ingested).toList());
             } catch (IOException e) {
                 throw onDisk(directory + ": staged file " + file + " cannot be read: " + e, e);
             }
         }
         return rows;
+    }
+
+    private RowChange ingested(RowChange row) {
+        boolean isTombstone = allowsBehind && row.value() != null && Tombstone.matches(row.value());
+        return isTombstone ? new RowChange(row.key(), EngineState.TOMBSTONE) : row;
     }
 
     private boolean overlapsUnflushed(List<RowChange> file) {

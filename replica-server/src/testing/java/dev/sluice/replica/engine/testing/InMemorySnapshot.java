@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine.testing;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import java.util.Map;
@@ -9,15 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /** A view of rows that nobody changes. It and its cursors count as users until closed, as the native ones do. */
 final class InMemorySnapshot implements EngineSnapshot {
-    private final NavigableMap<byte[], byte[]> rows;
+    private final NavigableMap<byte[], byte[]> entries;
+    private final NavigableMap<byte[], byte[]> visible;
     private final Runnable leave;
     private final Runnable requireIntact;
     private int users = 1;
     private boolean closed;
 
     /** @param leave runs once: after this and its last cursor were closed */
-    InMemorySnapshot(NavigableMap<byte[], byte[]> rows, Runnable leave, Runnable requireIntact) {
-        this.rows = rows;
+    InMemorySnapshot(NavigableMap<byte[], byte[]> entries, Runnable leave, Runnable requireIntact) {
+        this.entries = entries;
+        this.visible = EngineState.visible(entries);
         this.leave = leave;
         this.requireIntact = requireIntact;
     }
@@ -26,14 +29,21 @@ final class InMemorySnapshot implements EngineSnapshot {
     public synchronized byte @Nullable [] get(byte[] key) {
         requireOpen();
         requireIntact.run();
-        return rows.get(key);
+        return visible.get(key);
     }
 
     @Override
     public synchronized Cursor cursor() {
         requireOpen();
         users++;
-        return new RowCursor();
+        return new RowCursor(visible);
+    }
+
+    @Override
+    public synchronized ForwardCursor cursorWithTombstones() {
+        requireOpen();
+        users++;
+        return new RowCursor(entries);
     }
 
     @Override
@@ -58,8 +68,13 @@ final class InMemorySnapshot implements EngineSnapshot {
     }
 
     private final class RowCursor implements Cursor {
+        private final NavigableMap<byte[], byte[]> rows;
         private Map.@Nullable Entry<byte[], byte[]> at;
         private boolean cursorClosed;
+
+        RowCursor(NavigableMap<byte[], byte[]> rows) {
+            this.rows = rows;
+        }
 
         @Override
         public void seek(byte[] key) {
@@ -95,7 +110,8 @@ final class InMemorySnapshot implements EngineSnapshot {
 
         @Override
         public byte[] value() {
-            return require().getValue();
+            byte[] value = require().getValue();
+            return EngineState.isTombstone(value) ? Tombstone.value() : value;
         }
 
         @Override

@@ -45,6 +45,11 @@ public record StagingRules(LoadOrder order, boolean isSigned, int filesMax) {
         return manifest.hasDeletionMarks() && !is(LoadMode.REPLACE);
     }
 
+    /** A checkpoint's tombstones apply only where its rows replace all others, as in a restore. */
+    public boolean keepsTombstones() {
+        return is(LoadMode.REPLACE);
+    }
+
     /** For when the files cannot be merged. */
     public void requireNoMerge(Manifest manifest) throws SourceException {
         if (mustMerge(manifest)) {

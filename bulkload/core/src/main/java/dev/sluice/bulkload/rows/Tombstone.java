@@ -1,0 +1,39 @@
+package dev.sluice.bulkload.rows;
+
+import dev.sluice.common.data.StoredValue;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The value that records, in an app checkpoint, that a client deleted the key. Only apps that allow loads of mode {@code behind} have
+ * such records, because those loads must not bring the key back. A {@link DeletionMark} says less: only that a row of an earlier
+ * layer is gone, which it may be because it expired.
+ *
+ * <p>A restore ingests the value unchanged. It has expired, so it is never a visible row, and it has no user data for the removal of
+ * expired rows to strip. Its timetag has the deleted flag, which no client write sets.
+ */
+public final class Tombstone {
+    /** The length of the value. */
+    public static final int BYTES = StoredValue.HEADER_BYTES;
+
+    /** Older servers would treat the value as an expired row, which loses to a load of mode {@code behind}. */
+    public static final int SINCE_FORMAT = 7;
+
+    private static final long DELETED_FLAG = 1;
+
+    private static final byte[] VALUE = StoredValue.of(
+            DeletionMark.EXPIRY,
+            StoredValue.timetagOf(TimeUnit.SECONDS.toMicros(StoredValue.EXPIRY_EPOCH_UNIX_SECONDS)) | DELETED_FLAG,
+            new byte[0]);
+
+    private Tombstone() {}
+
+    /** A new copy. */
+    public static byte[] value() {
+        return VALUE.clone();
+    }
+
+    public static boolean matches(byte[] storedValue) {
+        return Arrays.equals(VALUE, storedValue);
+    }
+}

@@ -1,0 +1,173 @@
+package dev.sluice.replica.engine;
+
+import dev.sluice.bulkload.rows.Tombstone;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.NoSuchElementException;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Status;
+
+/**
+ * Walks the rows of a snapshot together with its deleted keys. Must be opened, used and closed by one thread.
+ *
+ * <p>RocksJava has no iterator that returns tombstones. The iterator over the rows counts how many it skips before each row. A
+ * second iterator then finds their keys: it may skip only two entries, and its key is then the one at which it stopped. RocksDB
+ * documents that key as the iterator property {@code rocksdb.iterator.internal-key}, which RocksJava lacks; {@code key()} returns
+ * the same field. Because that is not documented, each key is confirmed by a lookup, and the walk fails unless it finds as many
+ * tombstones as were counted.
+ */
+final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
+    private final Path directory;
+    private final Runnable onClose;
+    private final ExistingRows existing;
+    private final RocksIterator rows;
+    private final ReadOptions probeOptions;
+    private final RocksIterator probe;
+
+    /** Deleted keys before the current row, at most two. The first is the cursor's position. */
+    private final Deque<byte[]> found = new ArrayDeque<>();
+
+    /** How many more deleted keys precede the current row. */
+    private long missing;
+
+    /** None of the missing keys is smaller. */
+    private byte[] searchFrom = new byte[0];
+
+    private boolean closed;
+
+    /** @param options name the snapshot, and stay open until {@code onClose} has run */
+    TombstoneCursor(Path directory, RocksDB db, ColumnFamilyHandle family, ReadOptions options, Runnable onClose) {
+        this.directory = directory;
+        this.onClose = onClose;
+        existing = new ExistingRows(db, family, options.snapshot());
+        rows = db.newIterator(family, options);
+        // RocksDB stops once it has skipped more entries than this.
+        probeOptions = new ReadOptions()
+                .setSnapshot(options.snapshot())
+                .setFillCache(false)
+                .setMaxSkippableInternalKeys(1);
+        probe = db.newIterator(family, probeOptions);
+    }
+
+    @Override
+    public void seek(byte[] key) {
+        if (closed) {
+            throw new EngineException(directory + ": the cursor is closed");
+        }
+        found.clear();
+        moveRows(key.clone(), () -> rows.seek(key));
+    }
+
+    @Override
+    public boolean isValid() {
+        return !closed && (!found.isEmpty() || rows.isValid());
+    }
+
+    @Override
+    public void next() {
+        requireValid();
+        if (found.poll() == null) {
+            moveRows(successor(rows.key()), rows::next);
+        } else {
+            findMore();
+        }
+    }
+
+    @Override
+    public byte[] key() {
+        requireValid();
+        return found.isEmpty() ? rows.key() : found.element().clone();
+    }
+
+    @Override
+    public byte[] value() {
+        requireValid();
+        return found.isEmpty() ? rows.value() : Tombstone.value();
+    }
+
+    private void moveRows(byte[] from, Runnable move) {
+        long before = existing.skippedTombstones();
+        move.run();
+        missing = existing.skippedTombstones() - before;
+        searchFrom = from;
+        findMore();
+    }
+
+    private void findMore() {
+        try {
+            rows.status();
+            while (found.isEmpty() && missing > 0) {
+                searchNextEntries();
+            }
+        } catch (RocksDBException e) {
+            throw RocksEngine.failure(directory, "the rows and deleted keys cannot be read", e);
+        }
+    }
+
+    /** Examines the next one or two keys. They may have been written after the snapshot, and then are no tombstones of it. */
+    private void searchNextEntries() throws RocksDBException {
+        probe.seek(searchFrom);
+        boolean isLastSearch = !hasProbeHitItsLimit();
+        byte[] stop = probe.key();
+        int order = Arrays.compareUnsigned(searchFrom, stop);
+        if (order < 0) {
+            byte[] skipped = existing.findStop(searchFrom, stop);
+            addIfDeleted(skipped);
+        }
+        addIfDeleted(stop);
+        if (order > 0 || missing < 0 || (isLastSearch && missing > 0)) {
+            throw new EngineException(directory + ": the deleted keys cannot be listed: this version of RocksDB does"
+                    + " not report the key at which an iterator stopped");
+        }
+        searchFrom = successor(stop);
+    }
+
+    /** False if the probe has reached a row or the end. */
+    private boolean hasProbeHitItsLimit() throws RocksDBException {
+        try {
+            probe.status();
+            return false;
+        } catch (RocksDBException e) {
+            if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.Incomplete) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    private void addIfDeleted(byte[] key) throws RocksDBException {
+        ExistingRows.Entry entry = existing.find(key);
+        if (entry != null && entry.value() == null) {
+            found.add(key);
+            missing--;
+        }
+    }
+
+    private static byte[] successor(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
+
+    private void requireValid() {
+        if (!isValid()) {
+            throw new NoSuchElementException("the cursor is at no row");
+        }
+    }
+
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            probe.close();
+            probeOptions.close();
+            rows.close();
+            existing.close();
+            onClose.run();
+        }
+    }
+}
