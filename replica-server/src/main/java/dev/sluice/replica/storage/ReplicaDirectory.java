@@ -9,8 +9,6 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
 import dev.sluice.replica.disk.ChecksummedJson;
 import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
-import dev.sluice.replica.upkeep.ScrubProgress;
-import dev.sluice.replica.upkeep.UpkeepProgress;
 import dev.sluice.wire.internal.AppDescription;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -88,12 +86,12 @@ public final class ReplicaDirectory {
         return path.resolve("save");
     }
 
-    /** See {@link UpkeepProgress}. */
+    /** See {@code UpkeepProgress}. */
     public Path upkeep() {
         return path.resolve("upkeep.json");
     }
 
-    /** See {@link ScrubProgress}. */
+    /** See {@code ScrubProgress}. */
     public Path scrub() {
         return path.resolve("scrub.json");
     }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * @param dueSinceMs wall-clock time since which a scrub is unfinished; 0 if none is
  * @param verifiedFile number of the last engine file that the unfinished scrub has verified
  */
-public record ScrubProgress(long completedMs, long dueSinceMs, long verifiedFile) {
+record ScrubProgress(long completedMs, long dueSinceMs, long verifiedFile) {
     static final ScrubProgress NONE = new ScrubProgress(0, 0, 0);
     private static final Logger LOG = LoggerFactory.getLogger(ScrubProgress.class);
 

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * generations are kept longer and the expiry scan starts over, so a failure to read or write it is logged and nothing more. All methods
  * block and are thread-safe.
  */
-public final class UpkeepProgress {
+final class UpkeepProgress {
     private static final Logger LOG = LoggerFactory.getLogger(UpkeepProgress.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String POSITION = "expiry_scan_position";
