@@ -778,7 +778,9 @@ struct AppEpochInfo {
     3: i64 wanted;                   // that is to end now; 0: none
     4: list<i32> behind;             // the partitions in which it has not
     5: i64 intervalMs;               // 0: only on demand
-    6: map<i64, i64> kept;           // epochs, and until when, in milliseconds since 1970
+    6: map<i64, i64> kept;           // epochs, and until when, in milliseconds since 1970; without those that are lost
+    7: optional map<i64, string> unreadable;  // kept epochs that cannot be read at present, and why
+    8: optional map<i64, string> unstored;    // kept epochs that can be read, but are not on the disk of every member, and why
 }
 
 struct QueryEpochsResponse {
@@ -797,5 +799,6 @@ struct KeepEpochRequest {
 
 struct KeepEpochResponse {
     1: base.WireErrorCode err;
-    2: string hint;
+    2: string hint;                  // with ERR_OK: why the epoch is not on the disk of every member; empty if it is
+    3: optional bool storing;        // the copies are being made: the same request waits for them again
 }

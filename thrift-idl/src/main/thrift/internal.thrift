@@ -170,6 +170,18 @@ enum ReplicaRole {
     ERROR = 4
 }
 
+enum KeptEpochState {
+    MISSING = 0,                     // cannot be read here
+    IN_MEMORY = 1,                   // can be read here until the server restarts
+    STORED = 2                       // a complete copy is on this replica's disk
+}
+
+struct KeptEpochReport {
+    1: i64 epoch;
+    2: KeptEpochState state;
+    3: optional string problem;      // why no copy can be made at present
+}
+
 struct ReplicaReport {
     1: required base.WireGpid gpid;
     2: i64 ballot;
@@ -190,6 +202,8 @@ struct ReplicaReport {
     17: optional i64 epoch;                              // the last that ended here; absent or 0: none
     18: optional i64 lastPreparedBallot;                 // as in ReplicaOnDisk
     19: optional bool wantsNewBallot;                    // with ERROR, from a primary that could not be made: the cause is gone
+    20: optional list<KeptEpochReport> keptEpochs;       // of the epochs that its app's envs keep; one that is being opened is left out
+    21: optional i64 needsEpochAfter;                    // from a primary that serves substitute rows until a higher epoch is committed
 }
 
 // One data directory of a node.
@@ -417,6 +431,19 @@ struct LearnFileReply {
     1: base.WireErrorCode err;
     2: binary content;
     3: i64 crc32c;
+}
+
+// SLUICE_EPOCH_ROWS: a replica copies a kept epoch from a member that has it. Since format 7.
+struct EpochRowsRequest {
+    1: required base.WireGpid gpid;
+    2: i64 epoch;
+    3: required binary fromKey;      // the first stored key that is wanted
+}
+
+struct EpochRowsReply {
+    1: base.WireErrorCode err;
+    2: list<RowChange> rows;         // in key order; none: there are no more
+    3: i64 crc32c;                   // of the rows
 }
 
 // SLUICE_LEARN_END: the checkpoint is no longer needed.

@@ -5,6 +5,9 @@ import dev.sluice.client.EpochStatus;
 import dev.sluice.common.view.TextTable;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -62,18 +65,29 @@ final class EpochCommands {
                         each.intervalMs(),
                         each.wanted() == 0 ? "-" : each.wanted(),
                         each.behind().isEmpty() ? "-" : "partitions " + each.behind(),
-                        each.kept().isEmpty() ? "-" : kept(each));
+                        kept(each));
             }
             session.print(json, table);
             return Shell.DONE;
         }
 
         private String kept(EpochStatus status) {
-            return status.kept().entrySet().stream()
-                    .sorted(Map.Entry.comparingByKey())
-                    .map(each -> each.getKey()
-                            + (each.getValue() == Long.MAX_VALUE ? "" : " until " + session.time(each.getValue())))
-                    .collect(Collectors.joining(", "));
+            Set<Long> epochs = new TreeSet<>(status.kept().keySet());
+            epochs.addAll(status.unreadable().keySet());
+            return epochs.isEmpty()
+                    ? "-"
+                    : epochs.stream().map(epoch -> describe(status, epoch)).collect(Collectors.joining(", "));
+        }
+
+        private String describe(EpochStatus status, long epoch) {
+            long untilMs = status.kept().getOrDefault(epoch, Long.MAX_VALUE);
+            String text = epoch + (untilMs == Long.MAX_VALUE ? "" : " until " + session.time(untilMs));
+            if (status.unreadable().containsKey(epoch)) {
+                return text + " (unreadable: " + status.unreadable().get(epoch) + ")";
+            }
+            return status.unstored().containsKey(epoch)
+                    ? text + " (not stored yet: " + status.unstored().get(epoch) + ")"
+                    : text;
         }
     }
 
@@ -81,9 +95,9 @@ final class EpochCommands {
             name = "keep_epoch",
             description = {
                 "Keeps an epoch of an app for readers, at most 16 of them.",
-                "Each member has it until it starts again."
+                "Waits until every member has a copy on its disk, which survives restarts."
             },
-            footer = "What is overwritten or removed meanwhile takes its space until then.")
+            footer = "Each kept epoch takes as much disk space as the app.")
     private static final class Keep extends AppCommand {
         @Parameters(index = "1", paramLabel = "<epoch>", description = "'epochs' shows the newest.")
         private long epoch;
@@ -94,6 +108,9 @@ final class EpochCommands {
                 defaultValue = "60",
                 description = "For so long (default: ${DEFAULT-VALUE}); 0: until 'release_epoch'.")
         private long minutes;
+
+        @Option(names = "--no-wait", description = "Does not wait for the copies; 'epochs' shows how they stand.")
+        private boolean noWait;
 
         Keep(ShellSession session) {
             super(session);
@@ -106,11 +123,18 @@ final class EpochCommands {
             }
             long untilMs =
                     minutes == 0 ? Long.MAX_VALUE : System.currentTimeMillis() + TimeUnit.MINUTES.toMillis(minutes);
-            ClientException.await(session.epochs().keep(app, epoch, untilMs));
+            Optional<String> obstacle = Optional.empty();
+            if (noWait) {
+                ClientException.await(session.epochs().keep(app, epoch, untilMs));
+            } else {
+                obstacle = ClientException.await(session.epochs().keepAndAwaitStored(app, epoch, untilMs));
+            }
             session.say(
                     json,
                     "epoch " + epoch + " of app '" + app + "' is kept "
-                            + (minutes == 0 ? "until 'release_epoch'" : "until " + session.time(untilMs)));
+                            + (minutes == 0 ? "until 'release_epoch'" : "until " + session.time(untilMs))
+                            + obstacle.map(cause -> ", but is not stored yet and a restart may lose it: " + cause)
+                                    .orElse(""));
             return Shell.DONE;
         }
     }

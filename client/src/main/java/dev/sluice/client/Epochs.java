@@ -11,6 +11,7 @@ import dev.sluice.wire.admin.QueryEpochsResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -19,6 +20,9 @@ import java.util.concurrent.CompletableFuture;
  * partitions, or in none.
  */
 public final class Epochs {
+    /** The server waits 1.5 seconds for the copies before each answer. */
+    private static final int KEEP_REQUESTS_MAX = 4;
+
     private final AdminCalls calls;
 
     Epochs(AdminCalls calls) {
@@ -62,24 +66,56 @@ public final class Epochs {
                                 app.getWanted(),
                                 Objects.requireNonNullElse(app.getBehind(), List.of()),
                                 app.getIntervalMs(),
-                                Objects.requireNonNullElse(app.getKept(), Map.of())))
+                                Objects.requireNonNullElse(app.getKept(), Map.of()),
+                                Objects.requireNonNullElse(app.getUnreadable(), Map.of()),
+                                Objects.requireNonNullElse(app.getUnstored(), Map.of())))
                         .toList());
     }
 
     /**
      * Keeps a committed epoch of a table, at most 16 of them, so that readers find it until then; {@link Long#MAX_VALUE}: until {@link
-     * #release}. The space of rows that are overwritten or removed meanwhile is not given back before.
+     * #release}. Every member copies the epoch's rows to its disk. This method waits a few seconds for the copies at most; {@link
+     * #keepAndAwaitStored} waits for all of them.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if it is none of the last ones.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if it is none of the last ones, or a partition no longer has it.
      */
     public CompletableFuture<Void> keep(String table, long epoch, long untilMs) {
-        return calls.call(
-                        "epoch " + epoch + " of table '" + table + "'",
-                        AdminRpcs.KEEP_EPOCH,
-                        new KeepEpochRequest(table, epoch, untilMs),
-                        KeepEpochResponse::getErr,
-                        KeepEpochResponse::getHint)
-                .thenApply(reply -> null);
+        CompletableFuture<Optional<String>> result = new CompletableFuture<>();
+        askUntilStored(table, epoch, untilMs, KEEP_REQUESTS_MAX, result);
+        return result.thenApply(obstacle -> null);
+    }
+
+    /**
+     * As {@link #keep}, but completes only when every member has its copy, so that the epoch survives restarts.
+     *
+     * <p>Completes earlier, with the cause, if a copy cannot be made at present. The epoch is kept then too, and the members keep trying.
+     */
+    public CompletableFuture<Optional<String>> keepAndAwaitStored(String table, long epoch, long untilMs) {
+        CompletableFuture<Optional<String>> result = new CompletableFuture<>();
+        askUntilStored(table, epoch, untilMs, Long.MAX_VALUE, result);
+        return result;
+    }
+
+    private void askUntilStored(
+            String table, long epoch, long untilMs, long requestsLeft, CompletableFuture<Optional<String>> result) {
+        WhenDone.run(askToKeep(table, epoch, untilMs), (reply, failure) -> {
+            if (reply == null) {
+                result.completeExceptionally(failure);
+            } else if (!reply.isStoring() || requestsLeft == 1) {
+                result.complete(Optional.ofNullable(reply.getHint()).filter(hint -> !hint.isEmpty()));
+            } else if (!result.isDone()) {
+                askUntilStored(table, epoch, untilMs, requestsLeft - 1, result);
+            }
+        });
+    }
+
+    private CompletableFuture<KeepEpochResponse> askToKeep(String table, long epoch, long untilMs) {
+        return calls.callUntilServed(
+                "epoch " + epoch + " of table '" + table + "'",
+                AdminRpcs.KEEP_EPOCH,
+                new KeepEpochRequest(table, epoch, untilMs),
+                KeepEpochResponse::getErr,
+                KeepEpochResponse::getHint);
     }
 
     /** Keeps an epoch no longer than others; nothing happens if it was not kept. */

@@ -221,7 +221,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         EpochReads epoch = context.epoch();
         String lost = epoch != null && error == ErrorCode.ERR_OBJECT_NOT_FOUND
                 ? "; no member has epoch " + epoch.epoch()
-                        + ", or none any more: it was not kept, or they started again or moved since"
+                        + ", or none any more: it was not kept, or is lost; the command 'epochs' shows the kept ones"
                 : "";
         result.completeExceptionally(new ClientException(error, what.get() + ": " + reason + lost));
     }

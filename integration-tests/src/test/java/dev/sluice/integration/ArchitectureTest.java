@@ -33,6 +33,7 @@ final class ArchitectureTest {
         "dev.sluice.meta.state..",
         "dev.sluice.meta.guardian..",
         "dev.sluice.meta.balancer..",
+        "dev.sluice.meta.epoch.app..",
         "dev.sluice.replica.replication..",
     };
 

@@ -29,6 +29,8 @@ import dev.sluice.meta.checkpoint.ScheduleDriver;
 import dev.sluice.meta.checkpoint.ScheduleHandlers;
 import dev.sluice.meta.epoch.EpochDriver;
 import dev.sluice.meta.epoch.EpochHandlers;
+import dev.sluice.meta.epoch.KeepEpochHandler;
+import dev.sluice.meta.epoch.KeptEpochDriver;
 import dev.sluice.meta.format.FormatKeeper;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.Standing;
@@ -170,6 +172,7 @@ public record MetaWiring(
         nodes.set(registry);
         EpochDriver epochDriver = new EpochDriver(owner, loop, registry::send);
         epochs.set(epochDriver);
+        KeptEpochDriver keptEpochs = new KeptEpochDriver(owner, loop, registry::isDead);
         Freeze freeze = new Freeze(registry::standings, () -> config.get(MetaOptions.LIVE_PERCENT_MIN));
         IgnoredApps ignoredApps = new IgnoredApps();
         Keeper keeper = new Keeper(
@@ -188,6 +191,7 @@ public record MetaWiring(
         registry.addListener(new LoadReportsFrom(loads));
         registry.addListener(saves);
         registry.addListener(epochDriver);
+        registry.addListener(keptEpochs);
         registry.addListener(keeper);
         owner.addListener(faults);
         Survey survey = null;
@@ -203,6 +207,7 @@ public record MetaWiring(
         owner.addListener(loads);
         owner.addListener(saves);
         owner.addListener(epochDriver);
+        owner.addListener(keptEpochs);
         owner.addListener(new ScheduleDriver(owner, loop));
         // Verifying a checkpoint reads all of it, and must not occupy the threads that loads and restores need.
         StoreExecutors retentionThreads = (store, of) -> world.storeThreads().of(store + "/retention", of);
@@ -257,7 +262,8 @@ public record MetaWiring(
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
         new DeleteHandler(owner, retention, retentionThreads).register(gate);
         new ListHandler(owner, loop, world.stores(), retention, world.storeThreads()).register(gate);
-        new EpochHandlers(owner, loop, epochDriver).register(gate);
+        new EpochHandlers(owner, loop, epochDriver, keptEpochs).register(gate);
+        new KeepEpochHandler(owner, loop, epochDriver, keptEpochs).register(gate);
         new RestoreHandlers(
                         owner,
                         world.stores(),

@@ -1,5 +1,7 @@
 package dev.sluice.common.rpc;
 
+import dev.sluice.wire.internal.EpochRowsReply;
+import dev.sluice.wire.internal.EpochRowsRequest;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.Hello;
@@ -43,6 +45,9 @@ public final class InternalRpcs {
 
     public static final Rpc<LearnEndRequest, LearnEndReply> LEARN_END =
             new Rpc<>("SLUICE_LEARN_END", LearnEndRequest::new, LearnEndReply::new);
+
+    public static final Rpc<EpochRowsRequest, EpochRowsReply> EPOCH_ROWS =
+            new Rpc<>("SLUICE_EPOCH_ROWS", EpochRowsRequest::new, EpochRowsReply::new);
 
     public static final Rpc<GroupLoadRequest, GroupLoadReply> GROUP_LOAD =
             new Rpc<>("SLUICE_GROUP_LOAD", GroupLoadRequest::new, GroupLoadReply::new);

@@ -83,6 +83,7 @@ import dev.sluice.wire.data.MultiRemoveRequest;
 import dev.sluice.wire.data.Mutate;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.UpdateRequest;
+import dev.sluice.wire.internal.EpochRowsRequest;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.Hello;
 import dev.sluice.wire.internal.LearnEndRequest;
@@ -272,6 +273,9 @@ final class SampleRequests {
                 new PrepareRequest().setGpid(gpid).setPrimary(node).setMutations(List.of(new Mutation(1, 0, 0, rows))));
         replica(InternalRpcs.LEARN, new LearnRequest().setGpid(gpid).setLearner(node));
         replica(InternalRpcs.LEARN_FILE, new LearnFileRequest(gpid, 1, ABSENT, 0, Integer.MAX_VALUE));
+        replica(
+                InternalRpcs.EPOCH_ROWS,
+                new EpochRowsRequest().setGpid(gpid).setEpoch(1).setFromKey(new byte[0]));
         replica(InternalRpcs.LEARN_END, new LearnEndRequest(gpid, 1));
         LoadDirective load = new LoadDirective()
                 .setLoadId(1)

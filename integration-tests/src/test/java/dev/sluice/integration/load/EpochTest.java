@@ -12,10 +12,14 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -271,6 +276,76 @@ final class EpochTest {
                 .isGreaterThan(epoch);
         assertThat(read(table.atEpoch(epoch), 1)).isEqualTo(1);
         ClientException.await(cluster.client().epochs().release(app, epoch));
+    }
+
+    /** S3.10: the copies are larger than one batch. The first server has to fetch its copy again. */
+    @Test
+    void s310AKeptEpochSurvivesARollingRestartAndACorruptCopy() throws Exception {
+        int rows = 40_000;
+        cluster.create(app, 1);
+        cluster.buildSet(app, 1, rows, "old-");
+        cluster.start(app);
+        cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
+        long epoch = ClientException.await(cluster.client().epochs().mark(List.of(app)));
+        cluster.delete(app, LoadCluster.key(1));
+        assertThat(shell("keep_epoch " + app + " " + epoch + " --minutes 120")).doesNotContain("not stored");
+        cluster.buildSet(app, 1, KEYS, "new-");
+        cluster.start(app, LoadMode.REPLACE);
+        cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
+
+        cluster.restartMeta();
+        for (int server = 0; server < cluster.servers().size(); server++) {
+            cluster.onebox().stopReplicaServer(server);
+            if (server == 0) {
+                flipABitInEveryTable(copies(epoch).get(0));
+            }
+            cluster.onebox().startReplicaServer(server);
+            cluster.client().admin().awaitHealthy(app, 60_000);
+        }
+
+        HostPort repaired = cluster.servers().get(0);
+        await().atMost(60, TimeUnit.SECONDS)
+                .until(() -> cluster.meter(repaired, "replica_repairs_total") == 1
+                        && !shell("epochs " + app).contains("("));
+        assertThat(shell("epochs " + app)).contains(epoch + " until ");
+        Table then = cluster.client().table(app).atEpoch(epoch);
+        assertThat(ClientException.await(then.count(ScanOptions.all()))).isEqualTo(rows);
+        assertThat(ClientException.await(then.get(bytes(LoadCluster.key(1)), new byte[0])))
+                .contains(bytes("old-1"));
+        assertThat(copies(epoch)).hasSize(cluster.servers().size());
+        shell("release_epoch " + app + " " + epoch);
+        await().atMost(60, TimeUnit.SECONDS)
+                .ignoreException(UncheckedIOException.class)
+                .until(() -> copies(epoch).isEmpty());
+    }
+
+    /** The directories of an epoch's copies, in the order of their servers. */
+    private static List<Path> copies(long epoch) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.filter(path -> path.endsWith("epochs/" + epoch))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private static void flipABitInEveryTable(Path copy) throws IOException {
+        try (DirectoryStream<Path> tables = Files.newDirectoryStream(copy, "*.sst")) {
+            for (Path table : tables) {
+                byte[] content = Files.readAllBytes(table);
+                content[10] ^= 1;
+                Files.write(table, content);
+            }
+        }
+    }
+
+    private static String shell(String command) {
+        StringWriter said = new StringWriter();
+        int code = new CommandLine(new ShellCommand())
+                .setOut(new PrintWriter(said, true))
+                .setErr(new PrintWriter(said, true))
+                .execute("-m", cluster.metaServer().toString(), "-c", command);
+        assertThat(code).as(said.toString()).isZero();
+        return said.toString();
     }
 
     @Test

@@ -32,6 +32,9 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
     @Override
     public Engine open(Path directory, boolean allowsBehind) {
         Engine engine = engines.open(directory, allowsBehind);
+        if (!directory.endsWith("engine")) {
+            return engine; // the copy of a kept epoch has decrees of its own
+        }
         Gpid gpid = gpid(Objects.requireNonNull(
                         Objects.requireNonNull(directory.getParent()).getFileName())
                 .toString());

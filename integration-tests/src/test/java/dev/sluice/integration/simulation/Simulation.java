@@ -38,6 +38,7 @@ final class Simulation {
     private final Compactions compactions;
     private final Saves saves;
     private final Epochs epochs;
+    private final EpochKeeper epochKeeper;
 
     Simulation(long seed) {
         this(seed, Sabotage.NONE);
@@ -58,6 +59,7 @@ final class Simulation {
         compactions = new Compactions(cluster, administrator);
         saves = new Saves(cluster, administrator);
         epochs = new Epochs(cluster, administrator);
+        epochKeeper = new EpochKeeper(cluster, administrator);
     }
 
     Cluster cluster() {
@@ -157,6 +159,7 @@ final class Simulation {
         compactions.start();
         saves.start();
         epochs.start();
+        epochKeeper.start();
     }
 
     /** Nothing more begins; all has to be whole in that time, and to have been right. */
@@ -166,9 +169,11 @@ final class Simulation {
         compactions.stop();
         saves.stop();
         epochs.stop();
+        epochKeeper.stop();
         awaitWhole(wholeMsMax);
         awaitEndOfSaves(wholeMsMax);
         awaitQuiet();
+        epochKeeper.requireRight();
         cluster.requireEngines();
         cluster.metas().forEach(cluster.images()::require);
         loads.requireAllOrNothing();

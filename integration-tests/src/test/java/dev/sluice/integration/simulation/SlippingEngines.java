@@ -88,6 +88,9 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
     @Override
     public Engine open(Path directory, boolean allowsBehind) {
         Engine engine = engines.open(directory, allowsBehind);
+        if (!directory.endsWith("engine")) {
+            return engine; // the copy of a kept epoch
+        }
         Slipping slipping = new Slipping(engine, slips);
         return (Engine) Proxy.newProxyInstance(
                 Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, (proxy, method, arguments) -> {

@@ -1,7 +1,7 @@
 package dev.sluice.meta.admin;
 
 import dev.sluice.common.security.AppAccess;
-import dev.sluice.meta.epoch.EpochEnvs;
+import dev.sluice.meta.epoch.app.EpochEnvs;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

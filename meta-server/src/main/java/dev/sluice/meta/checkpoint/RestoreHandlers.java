@@ -17,7 +17,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.admin.StateLimits;
-import dev.sluice.meta.epoch.EpochEnvs;
+import dev.sluice.meta.epoch.app.EpochEnvs;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;

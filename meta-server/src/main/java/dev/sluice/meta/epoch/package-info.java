@@ -1,7 +1,7 @@
 /**
- * Epochs of apps: {@link dev.sluice.meta.epoch.EpochDriver} has the partitions of an app end one, and {@link
- * dev.sluice.meta.epoch.AppEpochs} says when all have. Apps never wait for each other. Nothing of it is recorded: every member has
- * fsynced what its primary reports, so a new leader learns it from them.
+ * Epochs of apps at the meta leader. Read {@link dev.sluice.meta.epoch.EpochDriver} first: it performs what {@code meta.epoch.app}
+ * decides. Apps never wait for each other. Only the list of kept epochs is journaled: every member has fsynced what its primary
+ * reports, so a new leader learns the rest from the primaries.
  */
 @NullMarked
 package dev.sluice.meta.epoch;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.meta.epoch.app.EpochEnvs;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;

@@ -38,7 +38,12 @@ public final class WriteRoom {
 
     /** True if no more is to be written. */
     public boolean isUsedUp() {
-        return measured - written.get() - unflushedBytes() < 0;
+        return leftBytes() < 0;
+    }
+
+    /** What may still be written; negative if the disk is beyond its limit. */
+    public long leftBytes() {
+        return measured - written.get() - unflushedBytes();
     }
 
     /** Begins a look at the disk; its result goes to {@link #measured} with what this returns. */

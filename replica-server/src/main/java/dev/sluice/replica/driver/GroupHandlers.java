@@ -7,6 +7,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.replica.epoch.stored.EpochRows;
 import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.LearnResponder;
 import dev.sluice.replica.rpc.GroupMessages;
@@ -86,6 +87,14 @@ public final class GroupHandlers {
                 Access.SERVERS,
                 (caller, header, request, responder) ->
                         reads.execute(Replies.guarded(responder, () -> responder.reply(shelf.read(request)))));
+        handlers.on(
+                InternalRpcs.EPOCH_ROWS,
+                Access.SERVERS,
+                (caller, header, request, responder) -> reads.execute(Replies.guarded(responder, () -> {
+                    Replica replica = replicas.find(Wire.gpid(request.getGpid()));
+                    responder.reply(EpochRows.answer(
+                            replica == null ? null : replica.epochs().find(request.getEpoch()), request));
+                })));
         handlers.on(
                 InternalRpcs.LOAD_PART,
                 Access.SERVERS,

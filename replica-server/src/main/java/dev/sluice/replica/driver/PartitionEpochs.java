@@ -9,6 +9,7 @@ import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.wire.internal.EpochOrder;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,28 +22,40 @@ public final class PartitionEpochs {
     private final ClientWrites writes;
     private final RoleHost replica;
     private final LongConsumer onEnded;
+    private final LongFunction<@Nullable ReadableRows> stored;
     /** An engine that was opened may have the rows of a load whose publish it is yet to apply, up to here: no epoch is read there. */
     private long rowsAheadTo;
 
     /** One that is not in the log yet: others would only stand behind it. */
     private boolean isProposed;
 
-    /** @param onEnded hears of each epoch that every member has ended, from a primary */
-    PartitionEpochs(EngineSlot slot, History history, ClientWrites writes, RoleHost replica, LongConsumer onEnded) {
+    /**
+     * @param stored finds the copy of a kept epoch on the disk
+     * @param onEnded hears of each epoch that every member has ended, from a primary
+     */
+    PartitionEpochs(
+            EngineSlot slot,
+            History history,
+            ClientWrites writes,
+            RoleHost replica,
+            LongFunction<@Nullable ReadableRows> stored,
+            LongConsumer onEnded) {
         this.slot = slot;
         this.history = history;
         this.writes = writes;
         this.replica = replica;
+        this.stored = stored;
         this.onEnded = onEnded;
         onOpened();
     }
 
     /** The rows as they were when that epoch ended; null if they are not here. */
     public @Nullable ReadableRows find(long epoch) {
-        return slot.epochs().find(epoch);
+        ReadableRows snapshot = slot.epochs().find(epoch);
+        return snapshot != null ? snapshot : stored.apply(epoch);
     }
 
-    /** The rows at the app's committed epoch; null if they are not here. */
+    /** The rows at the app's committed epoch, or their substitute; null if neither is here. */
     public @Nullable ReadableRows findCommitted() {
         return slot.epochs().findCommitted();
     }
@@ -53,7 +66,7 @@ public final class PartitionEpochs {
     }
 
     /** What the leader says of the app's epochs; it says it again until the wanted one has ended. */
-    public void onOrder(EpochOrder order) {
+    void onOrder(EpochOrder order) {
         slot.epochs().onTold(order.getCommitted(), order.isSetKept() ? order.getKept() : Set.of());
         if (replica.isClosed() || !isPrimary() || slot.isVacant()) {
             return;

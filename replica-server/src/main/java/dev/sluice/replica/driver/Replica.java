@@ -12,6 +12,7 @@ import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.disk.WriteRoom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.epoch.stored.StoredEpochs;
 import dev.sluice.replica.learn.CheckpointInstaller;
 import dev.sluice.replica.learn.LearnRequester;
 import dev.sluice.replica.learn.LearnResponder;
@@ -37,6 +38,7 @@ import dev.sluice.replica.storage.ReplicaRecord;
 import dev.sluice.replica.traffic.RequestCounts;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.replica.upkeep.Upkeep;
+import dev.sluice.wire.internal.EpochOrder;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.PrepareReply;
@@ -86,6 +88,8 @@ public final class Replica implements Applier.Listener {
     private final Reporter reporter;
     private final EffectPerformer performer;
     private final PartitionEpochs epochs;
+    private final StoredEpochs storedEpochs;
+    private final CommittedReads committedReads;
     private final GroupLoads groupLoads;
     private final RoleKeeper keeper;
     private final RequestCounts requests;
@@ -127,11 +131,14 @@ public final class Replica implements Applier.Listener {
                 this::onMember);
         WriteRoom room = services.disks().room(directory.path());
         this.health = new ReplicaHealth(services, gpid, loop, directory.path(), log, room, keeper);
+        this.committedReads = new CommittedReads(slot, history, keeper::view, this::reportChanged);
         this.applier = new Applier(loop, maintenance, opened.engine(), this);
         this.hooks = services.loads().attach(new ReplicaLoadHost(this, services, directory.load()));
         this.groupLoads = new GroupLoads(keeper, hooks);
         this.writes = new ClientWrites(loop, keeper);
-        this.epochs = new PartitionEpochs(slot, history, writes, keeper, onEpoch);
+        this.storedEpochs =
+                new StoredEpochs(services, gpid, directory.epochs(), loop, slot, keeper, this::reportChanged);
+        this.epochs = new PartitionEpochs(slot, history, writes, keeper, storedEpochs::find, onEpoch);
         this.learnResponder = new LearnResponder(
                 services, gpid, loop, log, history, lineage, slot, directory.shelf(), health::engineDamage, keeper);
         this.prepares = new Prepares(loop, applier, health, services.incarnation(), keeper);
@@ -175,7 +182,8 @@ public final class Replica implements Applier.Listener {
                 installer,
                 lineage,
                 this::onDiverged);
-        this.reporter = new Reporter(gpid, loop, history, lineage, slot, record, hooks, upkeep, keeper, onReport);
+        this.reporter =
+                new Reporter(gpid, loop, history, lineage, slot, record, hooks, upkeep, storedEpochs, keeper, onReport);
         this.performer = new EffectPerformer(
                 services,
                 gpid,
@@ -246,6 +254,7 @@ public final class Replica implements Applier.Listener {
     public void requestScrub() {
         services.scrubs().setResult(gpid, NodeScrubs.State.RUNNING, "");
         loop.execute(upkeep.scrub()::request);
+        loop.execute(storedEpochs::verify);
     }
 
     /** Wall-clock time at which its last scrub completed, 0 if none has; any thread. */
@@ -323,10 +332,13 @@ public final class Replica implements Applier.Listener {
     }
 
     public void onDirective(PartitionDirective directive) {
+        committedReads.beforeDirective(directive);
         if (!keeper.onDirective(GroupMessages.configuration(directive), directive.getApp())) {
             return;
         }
         told = directive;
+        committedReads.refresh();
+        storedEpochs.onEnvs(directive.getApp().getEnvs());
         RoleName role = keeper.role().name();
         record.save(directive.getApp(), keeper.role().configuration().ballot());
         upkeep.onSaveOrder(role, directive.getSave());
@@ -342,6 +354,12 @@ public final class Replica implements Applier.Listener {
         } else if (role == RoleName.INACTIVE && directive.isSetLoad()) {
             hooks.onDirectiveAlone(directive.getLoad());
         }
+    }
+
+    /** What the leader says of the app's epochs; on the loop. */
+    public void onEpochs(EpochOrder order) {
+        epochs.onOrder(order);
+        committedReads.refresh();
     }
 
     /** The leader's listing does not name this replica. */
@@ -468,6 +486,7 @@ public final class Replica implements Applier.Listener {
         keeper.close();
         hooks.close();
         upkeep.close();
+        storedEpochs.close();
         slot.epochs().clear();
         applier.stop();
         writes.close();
@@ -478,7 +497,7 @@ public final class Replica implements Applier.Listener {
 
     /** After {@link #close}: flushes and gives everything back, on the maintenance pool. */
     public CompletableFuture<Void> release(boolean flush) {
-        return CompletableFuture.allOf(flusher.stop(), swap.ended(), record.written())
+        return CompletableFuture.allOf(flusher.stop(), swap.ended(), record.written(), storedEpochs.idle())
                 .thenRunAsync(() -> giveBack(flush), maintenance);
     }
 
@@ -490,6 +509,7 @@ public final class Replica implements Applier.Listener {
         } catch (RuntimeException e) {
             LOG.warn("{}: the last flush failed; the log has what it would have saved", gpid, e);
         }
+        storedEpochs.release();
         log.close();
         slot.engine().close();
     }
@@ -512,6 +532,8 @@ public final class Replica implements Applier.Listener {
         }
         upkeep.onTick(keeper.role().name(), keeper.app());
         slot.epochs().onTick();
+        committedReads.refresh();
+        storedEpochs.onTick(scrubCompletedMs());
         health.onTick();
         requests.onTick(loop.nowMs());
     }
@@ -521,6 +543,7 @@ public final class Replica implements Applier.Listener {
     }
 
     private void onViewChanged() {
+        committedReads.refresh();
         hooks.onViewChanged();
     }
 
@@ -569,6 +592,7 @@ public final class Replica implements Applier.Listener {
     @Override
     public void onPublished(Publish publish, long decree) {
         LOG.info("{}: published load {} at decree {}", gpid, publish.loadId(), decree);
+        committedReads.onPublished(publish);
         hooks.onPublished(publish, decree);
         // A flush that began in between may have said so before the publish was known here.
         if (!keeper.isClosed()) {

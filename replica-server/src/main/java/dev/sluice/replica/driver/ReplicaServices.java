@@ -9,6 +9,7 @@ import dev.sluice.replica.compaction.CompactionTurns;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
+import dev.sluice.replica.epoch.stored.StoredEpochServices;
 import dev.sluice.replica.learn.CheckpointFetch;
 import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.LearnServices;
@@ -58,11 +59,16 @@ public record ReplicaServices(
         LoadHooksFactory loads,
         Consumer<Gpid> endReaders,
         ReplicaSettings settings)
-        implements LearnServices, UpkeepServices {
+        implements LearnServices, UpkeepServices, StoredEpochServices {
     /** A batch of a scan takes up to 5 s, and no read takes longer. */
     private static final long READERS_MS_MAX = 30_000;
 
     private static final long READERS_LOOK_MS = 100;
+
+    @Override
+    public long tryTransfer(int bytes) {
+        return saves.throttle().tryAcquire(bytes);
+    }
 
     @Override
     public Executor maintenance(Path path) {

@@ -4,6 +4,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.epoch.stored.StoredEpochs;
 import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.replication.History;
@@ -31,6 +32,7 @@ public final class Reporter {
     private final ReplicaRecord record;
     private final LoadHooks loads;
     private final Upkeep upkeep;
+    private final StoredEpochs storedEpochs;
     private final RoleHost replica;
     private final Consumer<ReplicaReport> onReport;
     private boolean isQueued;
@@ -44,6 +46,7 @@ public final class Reporter {
             ReplicaRecord record,
             LoadHooks loads,
             Upkeep upkeep,
+            StoredEpochs storedEpochs,
             RoleHost replica,
             Consumer<ReplicaReport> onReport) {
         this.gpid = gpid;
@@ -54,6 +57,7 @@ public final class Reporter {
         this.record = record;
         this.loads = loads;
         this.upkeep = upkeep;
+        this.storedEpochs = storedEpochs;
         this.replica = replica;
         this.onReport = onReport;
     }
@@ -94,6 +98,10 @@ public final class Reporter {
             report.setLastPreparedBallot(lastPreparedBallot());
         }
         report.setSave(upkeep.save().report());
+        if (!storedEpochs.reports().isEmpty()) {
+            report.setKeptEpochs(storedEpochs.reports());
+        }
+        slot.epochs().substituteAfter().ifPresent(report::setNeedsEpochAfter);
         return report;
     }
 

@@ -276,7 +276,7 @@ public final class Replicas implements ReplicaLookup {
     public void onEpochs(EpochOrder order) {
         for (Replica replica : all()) {
             if (replica.gpid().appId() == order.getAppId()) {
-                replica.loop().execute(() -> replica.epochs().onOrder(order));
+                replica.loop().execute(() -> replica.onEpochs(order));
             }
         }
     }

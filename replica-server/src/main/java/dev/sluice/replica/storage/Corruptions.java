@@ -39,6 +39,16 @@ public final class Corruptions {
         unrepaired.remove(gpid);
     }
 
+    /** The copy of a kept epoch is corrupt. The replica itself stays in service. */
+    public void onEpochCopyFound() {
+        found.incrementAndGet();
+        lastFoundMs = clock.wallMs();
+    }
+
+    public void onEpochCopyRepaired() {
+        repaired.incrementAndGet();
+    }
+
     public long found() {
         return found.get();
     }

@@ -81,6 +81,11 @@ public final class ReplicaDirectory {
         return path.resolve("shelf");
     }
 
+    /** Has a directory for each kept epoch. */
+    public Path epochs() {
+        return path.resolve("epochs");
+    }
+
     /** The file of a checkpoint that is being written, until it is in its store. */
     public Path save() {
         return path.resolve("save");

@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An engine whose reads tell of the damage that they find. */
-final class WatchedEngine implements Engine {
+public final class WatchedEngine implements Engine {
     private final Engine engine;
     private final Consumer<EngineException> onDamage;
 
     /** @param onDamage any thread; the reader gets the exception besides */
-    WatchedEngine(Engine engine, Consumer<EngineException> onDamage) {
+    public WatchedEngine(Engine engine, Consumer<EngineException> onDamage) {
         this.engine = engine;
         this.onDamage = onDamage;
     }

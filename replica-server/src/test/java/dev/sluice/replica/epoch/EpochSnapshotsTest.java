@@ -19,7 +19,8 @@ final class EpochSnapshotsTest {
 
     private final Engine engine =
             new InMemoryEngineFactory(new CrashableFileSystem(), path -> List.of()).open(Path.of("/engine"));
-    private final EpochSnapshots snapshots = new EpochSnapshots(new VirtualTime());
+    private final VirtualTime time = new VirtualTime();
+    private final EpochSnapshots snapshots = new EpochSnapshots(time);
     private int opened;
 
     @AfterEach
@@ -56,6 +57,41 @@ final class EpochSnapshotsTest {
         LongStream.rangeClosed(1, MARKS).forEach(epoch -> snapshots.onEnded(epoch, this::open));
 
         assertThat(readable()).hasSize(EpochSnapshots.SNAPSHOTS_MAX).contains(10L, 70L, MARKS - 900, MARKS);
+    }
+
+    @Test
+    void aKeptSnapshotStaysUntilItsCopyIsStored() {
+        LongStream.rangeClosed(1, 3).forEach(epoch -> snapshots.onEnded(epoch, this::open));
+        snapshots.onKept(Set.of(1L, 2L), Set.of(2L));
+
+        time.advance(EpochSnapshots.UNWANTED_MS_MAX);
+        snapshots.onTick();
+
+        assertThat(readable()).containsExactly(1L);
+    }
+
+    @Test
+    void readersOfTheCommittedEpochKeepItAndTheNewestOne() {
+        snapshots.setHoldsCommitted(true);
+        LongStream.rangeClosed(1, 3).forEach(epoch -> snapshots.onEnded(epoch, this::open));
+        snapshots.onCommitted(1);
+
+        time.advance(EpochSnapshots.UNWANTED_MS_MAX);
+        snapshots.onTick();
+
+        assertThat(readable()).containsExactly(1L, 3L);
+    }
+
+    @Test
+    void aSubstituteServesUntilALaterEpochIsCommitted() {
+        snapshots.onEnded(1, this::open);
+        snapshots.takeSubstitute(1, this::open);
+        snapshots.onEnded(2, this::open);
+
+        snapshots.onCommitted(1);
+        assertThat(snapshots.findCommitted()).isNotNull().isNotSameAs(snapshots.find(1));
+        snapshots.onCommitted(2);
+        assertThat(snapshots.findCommitted()).isSameAs(snapshots.find(2));
     }
 
     private EngineSnapshot open() {

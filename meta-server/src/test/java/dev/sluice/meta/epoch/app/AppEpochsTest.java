@@ -1,4 +1,4 @@
-package dev.sluice.meta.epoch;
+package dev.sluice.meta.epoch.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,21 +10,18 @@ final class AppEpochsTest {
 
     @Test
     void anEpochIsCommittedOnceItIsTheLastInEveryPartition() {
-        epochs.want(5);
         assertThat(epochs.onEnded(List.of(0, 2), 5, 0)).isFalse();
         assertThat(epochs.committed()).isZero();
-        assertThat(epochs.behind()).containsExactly(1);
+        assertThat(epochs.behind(5)).containsExactly(1);
         assertThat(epochs.onEnded(List.of(1), 5, 0)).isTrue();
         assertThat(epochs.committed()).isEqualTo(5);
-        assertThat(epochs.isUnderWay()).isFalse();
+        assertThat(epochs.behind(5)).isEmpty();
     }
 
     /** S3.8: a partition that was away ends the newest one only. */
     @Test
     void s38AnEpochThatSomePartitionNeverEndedIsNotMadeUpFor() {
-        epochs.want(5);
         epochs.onEnded(List.of(0, 1), 5, 0);
-        epochs.want(9);
         epochs.onEnded(List.of(0, 1), 9, 0);
         assertThat(epochs.onEnded(List.of(2), 9, 0)).isTrue();
         assertThat(epochs.readable(0)).containsExactly(9L);

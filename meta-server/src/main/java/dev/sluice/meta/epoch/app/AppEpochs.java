@@ -1,4 +1,4 @@
-package dev.sluice.meta.epoch;
+package dev.sluice.meta.epoch.app;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -23,7 +23,6 @@ final class AppEpochs {
     private final long[] ended;
 
     private final Deque<Committed> committed = new ArrayDeque<>();
-    private long wanted;
 
     private record Committed(long epoch, long atMs) {}
 
@@ -46,20 +45,6 @@ final class AppEpochs {
             committed.removeFirst();
         }
         return true;
-    }
-
-    /** All partitions are to end this one. */
-    void want(long epoch) {
-        wanted = epoch;
-    }
-
-    /** 0 if none is. */
-    long wanted() {
-        return isUnderWay() ? wanted : 0;
-    }
-
-    boolean isUnderWay() {
-        return wanted > committed();
     }
 
     /** The newest; 0 if none is known yet. */
@@ -95,13 +80,11 @@ final class AppEpochs {
                 .orElse(0);
     }
 
-    /** The partitions in which the wanted one has not ended. */
-    List<Integer> behind() {
-        return isUnderWay()
-                ? IntStream.range(0, ended.length)
-                        .filter(index -> ended[index] < wanted)
-                        .boxed()
-                        .toList()
-                : List.of();
+    /** The partitions in which that epoch has not ended. */
+    List<Integer> behind(long epoch) {
+        return IntStream.range(0, ended.length)
+                .filter(index -> ended[index] < epoch)
+                .boxed()
+                .toList();
     }
 }

@@ -1,9 +1,7 @@
-package dev.sluice.meta.epoch;
+package dev.sluice.meta.epoch.app;
 
-import java.util.Arrays;
+import dev.sluice.common.data.KeptEpochEnv;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** What the envs of an app say of its epochs. */
@@ -20,19 +18,16 @@ public final class EpochEnvs {
     public static final String COMMITTED = "committed";
 
     /** Epochs that are kept, each as {@code epoch} or {@code epoch@milliseconds since 1970}, until when. */
-    public static final String KEPT = "replica.kept_epochs";
+    public static final String KEPT = KeptEpochEnv.NAME;
 
-    /** A snapshot that stays holds back the space of what has been overwritten since. */
+    /** Each kept epoch is a full copy of the rows on every member. */
     public static final int KEPT_MAX = 16;
-
-    private static final Pattern KEPT_FORM =
-            Pattern.compile("(\\d{1,18}(@\\d{1,18})?(,\\d{1,18}(@\\d{1,18})?){0,15})?");
 
     private EpochEnvs() {}
 
     /** True if that env has such a value. */
     public static boolean isKeptForm(String value) {
-        return KEPT_FORM.matcher(value).matches();
+        return KeptEpochEnv.isValid(value);
     }
 
     /** The value for these; they are kept at that time. */
@@ -44,11 +39,19 @@ public final class EpochEnvs {
                 .collect(Collectors.joining(","));
     }
 
+    /** True if the envs ask for epochs or keep some. */
+    static boolean usesEpochs(Map<String, String> envs) {
+        return intervalMs(envs) > 0
+                || readsCommitted(envs)
+                || !envs.getOrDefault(KEPT, "").isEmpty();
+    }
+
     static boolean readsCommitted(Map<String, String> envs) {
         return COMMITTED.equals(envs.get(READ));
     }
 
-    static long intervalMs(Map<String, String> envs) {
+    /** 0 if epochs end only on demand. */
+    public static long intervalMs(Map<String, String> envs) {
         String text = envs.getOrDefault(INTERVAL, "0");
         try {
             long intervalMs = Long.parseLong(text);
@@ -59,17 +62,9 @@ public final class EpochEnvs {
     }
 
     /** The epochs that are kept at that time, and until when each is; {@link Long#MAX_VALUE}: until somebody releases it. */
-    static Map<Long, Long> kept(Map<String, String> envs, long wallMs) {
-        Map<Long, Long> kept = new TreeMap<>();
-        String text = envs.getOrDefault(KEPT, "");
-        if (!text.isEmpty() && isKeptForm(text)) {
-            Arrays.stream(text.split(",")).map(each -> each.split("@")).forEach(each -> {
-                long untilMs = each.length == 1 ? Long.MAX_VALUE : Long.parseLong(each[1]);
-                if (untilMs > wallMs) {
-                    kept.put(Long.parseLong(each[0]), untilMs);
-                }
-            });
-        }
+    public static Map<Long, Long> kept(Map<String, String> envs, long wallMs) {
+        Map<Long, Long> kept = KeptEpochEnv.parse(envs);
+        kept.values().removeIf(untilMs -> untilMs <= wallMs);
         return kept;
     }
 }

@@ -1,0 +1,151 @@
+package dev.sluice.meta.epoch;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.KeptEpochEnv;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.epoch.app.EpochEnvs;
+import dev.sluice.meta.epoch.app.KeptEpochStatus;
+import dev.sluice.meta.epoch.app.KeptEpochStatus.State;
+import dev.sluice.meta.epoch.app.KeptEpochs;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.KeepEpochRequest;
+import dev.sluice.wire.admin.KeepEpochResponse;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** Keeps and releases epochs. A request to keep one waits a short time for the members' copies, and its answer says how they stand. */
+public final class KeepEpochHandler {
+    /** Shorter than a client's default timeout for one attempt. */
+    private static final long WAIT_MS_MAX = 1_500;
+
+    private static final long POLL_MS = 50;
+    /** In the year 33658: for ever. */
+    private static final long FOREVER_MS = 1_000_000_000_000_000L;
+
+    private final MetaLeader leader;
+    private final EventLoop loop;
+    private final EpochDriver driver;
+    private final KeptEpochDriver keptDriver;
+
+    /**
+     * The result of the journaled part of a request.
+     *
+     * @param appId of the app that keeps the epoch now; 0 if there are no copies to wait for
+     * @param isNew the epoch was not kept before
+     */
+    private record Recorded(KeepEpochResponse reply, int appId, boolean isNew) {
+        static Recorded done(ErrorCode error, String hint) {
+            return new Recorded(response(error, hint), 0, false);
+        }
+    }
+
+    public KeepEpochHandler(MetaLeader leader, EventLoop loop, EpochDriver driver, KeptEpochDriver keptDriver) {
+        this.leader = leader;
+        this.loop = loop;
+        this.driver = driver;
+        this.keptDriver = keptDriver;
+    }
+
+    /** Adds the handler to a server's table. */
+    public void register(LeaderGate gate) {
+        gate.begin(AdminRpcs.KEEP_EPOCH, this::keep, error -> response(error, ""));
+    }
+
+    private static KeepEpochResponse response(ErrorCode error, String hint) {
+        return new KeepEpochResponse().setErr(Wire.error(error)).setHint(hint);
+    }
+
+    private CompletableFuture<KeepEpochResponse> keep(KeepEpochRequest request) {
+        return leader.submit((state, wallMs) -> decide(state, request))
+                .thenComposeAsync(
+                        recorded -> recorded.appId() == 0
+                                ? CompletableFuture.completedFuture(recorded.reply())
+                                : awaitCopies(recorded, request.getEpoch(), loop.nowMs() + WAIT_MS_MAX),
+                        loop::execute);
+    }
+
+    private Decision<Recorded> decide(MetaState state, KeepEpochRequest request) {
+        String name = Objects.requireNonNullElse(request.getAppName(), "");
+        App app = state.findApp(name).orElse(null);
+        if (app == null) {
+            return Decision.reply(Recorded.done(ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + name + "'"));
+        }
+        long epoch = request.getEpoch();
+        long agreedMs = leader.clock().lastAgreedMs();
+        if (request.getUntilMs() <= agreedMs) {
+            return release(app, epoch, Recorded.done(ErrorCode.ERR_OK, ""));
+        }
+        Map<Long, Long> kept = EpochEnvs.kept(app.envs(), agreedMs);
+        if (!kept.containsKey(epoch)
+                && !driver.coordinator().readable(app.id(), loop.nowMs()).contains(epoch)) {
+            return Decision.reply(Recorded.done(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "epoch " + epoch + " of app '" + app.name() + "' is none that was committed lately: 'epochs "
+                            + app.name() + "' has the newest"));
+        }
+        long untilMs = request.getUntilMs() >= FOREVER_MS ? Long.MAX_VALUE : request.getUntilMs();
+        Long beforeMs = kept.put(epoch, untilMs);
+        if (kept.size() > EpochEnvs.KEPT_MAX) {
+            return Decision.reply(Recorded.done(
+                    ErrorCode.ERR_CAPACITY_EXCEEDED,
+                    "app '" + app.name() + "' keeps " + EpochEnvs.KEPT_MAX
+                            + " epochs, the most there can be: release one"));
+        }
+        Recorded recorded = new Recorded(response(ErrorCode.ERR_OK, ""), app.id(), beforeMs == null);
+        // A client that waits for the copies repeats its request.
+        return beforeMs != null && beforeMs == untilMs
+                ? Decision.reply(recorded)
+                : Decision.record(recorded, KeptEpochs.change(app, kept));
+    }
+
+    private <R> Decision<R> release(App app, long epoch, R reply) {
+        Map<Long, Long> kept = KeptEpochEnv.parse(app.envs());
+        return kept.remove(epoch) == null
+                ? Decision.reply(reply)
+                : Decision.record(reply, KeptEpochs.change(app, kept));
+    }
+
+    private CompletableFuture<KeepEpochResponse> awaitCopies(Recorded recorded, long epoch, long deadlineMs) {
+        if (leader.findTerm().isEmpty()) {
+            return CompletableFuture.completedFuture(response(ErrorCode.ERR_FORWARD_TO_OTHERS, ""));
+        }
+        MetaState state = leader.state();
+        App app = state.findApp(recorded.appId()).filter(App::isAvailable).orElse(null);
+        if (app == null || !KeptEpochEnv.parse(app.envs()).containsKey(epoch)) {
+            return CompletableFuture.completedFuture(response(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "epoch " + epoch + " was released, expired or its app was dropped while it was being stored"));
+        }
+        KeptEpochStatus status = keptDriver.status(state, app.id(), epoch);
+        if (status.state() == State.LOST) {
+            return refuseLost(recorded, app, epoch, status);
+        }
+        if (status.state() == State.STORED || loop.nowMs() >= deadlineMs) {
+            return CompletableFuture.completedFuture(
+                    response(ErrorCode.ERR_OK, status.message()).setStoring(status.state() == State.STORING));
+        }
+        CompletableFuture<Boolean> later = new CompletableFuture<>();
+        loop.schedule(POLL_MS, () -> later.complete(true));
+        return later.thenCompose(now -> awaitCopies(recorded, epoch, deadlineMs));
+    }
+
+    /** An epoch that was kept before stays kept, because a former member may still return with its copy. */
+    private CompletableFuture<KeepEpochResponse> refuseLost(
+            Recorded recorded, App app, long epoch, KeptEpochStatus status) {
+        KeepEpochResponse refusal = response(
+                ErrorCode.ERR_OBJECT_NOT_FOUND,
+                "epoch " + epoch + " of app '" + app.name() + "' can no longer be read: " + status.message()
+                        + ". 'mark_epoch " + app.name() + "' ends a new epoch");
+        return leader.submit((state, wallMs) -> state.findApp(app.id())
+                .filter(current -> recorded.isNew())
+                .map(current -> release(current, epoch, refusal))
+                .orElseGet(() -> Decision.reply(refusal)));
+    }
+}

@@ -1,0 +1,281 @@
+package dev.sluice.meta.epoch.app;
+
+import dev.sluice.bulkload.load.app.AppPhase;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.wire.internal.EpochOrder;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Decides, for all apps of one leader, when epochs begin, what the replica servers are told, and when a request is answered. */
+public final class EpochCoordinator {
+    /** The format version from which replicas know marks. */
+    public static final int SINCE = 6;
+
+    private final EpochNumbers numbers = new EpochNumbers();
+    /** Only of apps that use epochs. */
+    private final Map<Integer, EpochSchedule> apps = new TreeMap<>();
+
+    private final Map<Long, Request> requests = new TreeMap<>();
+    /** Apps have changed since their envs were read. */
+    private boolean isStale;
+
+    /**
+     * The circumstances of an event.
+     *
+     * @param state the committed state
+     * @param nowMs monotonic time
+     * @param agreedMs the last wall-clock time that other servers confirmed
+     */
+    public record Moment(MetaState state, long nowMs, long wallMs, long agreedMs) {}
+
+    /**
+     * What the driver has to do.
+     *
+     * @param orders for all replica servers
+     * @param answers by request id: the committed epoch, or 0 if there was none in time
+     */
+    public record Effects(List<EpochOrder> orders, Map<Long, Long> answers) {
+        static final Effects NONE = new Effects(List.of(), Map.of());
+    }
+
+    /**
+     * A request for one epoch of several apps.
+     *
+     * @param epoch 0 until one has begun for it
+     */
+    private record Request(Set<Integer> apps, long deadlineMs, long epoch) {}
+
+    /** True if the app's partitions take the rows of a load in turn, now or within moments. */
+    public static boolean isPublishing(MetaState state, int appId) {
+        return state.loads()
+                .find(appId)
+                .filter(load ->
+                        load.phase() instanceof AppPhase.Downloaded || load.phase() instanceof AppPhase.Ingesting)
+                .isPresent();
+    }
+
+    /** The newest epoch that was given, heard of or skipped. The next one must be higher. */
+    public long newest() {
+        return numbers.newest();
+    }
+
+    public void onLeading(long term, MetaState state, long wallMs) {
+        numbers.onLeading(term, state, wallMs);
+        isStale = true;
+    }
+
+    public Effects onLeadershipLost() {
+        Map<Long, Long> answers = new TreeMap<>();
+        requests.keySet().forEach(id -> answers.put(id, 0L));
+        requests.clear();
+        apps.clear();
+        return new Effects(List.of(), answers);
+    }
+
+    public void onCommitted(List<MetaRecord> records, long nowMs) {
+        for (MetaRecord record : records) {
+            isStale |= record instanceof AppRecord;
+            if (record instanceof PartitionsConfigured changed) {
+                changed.configurations()
+                        .forEach(configuration -> schedule(configuration.gpid().appId())
+                                .ifPresent(app -> app.onSnapshotsMayBeMissing(nowMs)));
+            }
+        }
+    }
+
+    /** A replica server has come or gone. It has to hear what is committed and kept, and may have lost its snapshots. */
+    public void onNodeChanged(long nowMs) {
+        for (EpochSchedule app : apps.values()) {
+            app.repeatOrder();
+            app.onSnapshotsMayBeMissing(nowMs);
+        }
+    }
+
+    /** A primary of the app serves substitute rows until an epoch above this one is committed. */
+    public void onNeedsEpochAfter(int appId, long epoch, long nowMs) {
+        schedule(appId).ifPresent(app -> app.onNeedsEpochAfter(epoch, nowMs));
+    }
+
+    /**
+     * A node reports the last epoch of these partitions. Only their current primary counts: a deposed one knows older epochs, and a new
+     * leader would take one of those for the committed one.
+     */
+    public Effects onEnded(HostPort node, int appId, long epoch, List<Integer> partitions, Moment at) {
+        numbers.onHeard(epoch, at.state(), at.wallMs());
+        EpochSchedule app = track(appId, at).orElse(null);
+        if (app == null) {
+            return Effects.NONE;
+        }
+        long committed = app.epochs().committed();
+        List<Integer> led = partitions.stream()
+                .filter(index -> at.state()
+                        .findPartition(new Gpid(appId, index))
+                        .filter(partition -> partition.configuration().isPrimary(node))
+                        .isPresent())
+                .toList();
+        app.onEnded(led, epoch, at.nowMs());
+        return app.epochs().committed() == committed ? Effects.NONE : settle(at);
+    }
+
+    /** Asks for one epoch of these apps. Requests that arrive while an epoch is in progress share the next one. */
+    public Effects onRequest(long id, Set<Integer> which, long timeoutMs, Moment at) {
+        requests.put(id, new Request(Set.copyOf(which), at.nowMs() + timeoutMs, 0));
+        which.forEach(appId -> track(appId, at));
+        return settle(at);
+    }
+
+    public Effects onTick(Moment at) {
+        if (at.state().format() < SINCE) {
+            return Effects.NONE;
+        }
+        if (isStale || apps.values().stream().anyMatch(app -> app.hasExpiredEpoch(at.agreedMs()))) {
+            isStale = false;
+            readEnvs(at);
+        }
+        notePublishes(at);
+        apps.values().forEach(app -> app.onTick(at.nowMs(), at.wallMs()));
+        // Requests first: they would otherwise wait behind the epoch that is due.
+        beginRequested(at);
+        Set<Integer> due = due();
+        if (!due.isEmpty()) {
+            begin(due, at);
+        }
+        return settle(at);
+    }
+
+    /** The newest epoch that is committed in all of these apps, as far as is remembered. */
+    public Optional<Long> common(Collection<Integer> which, long nowMs) {
+        Set<Long> shared = null;
+        for (int appId : which) {
+            Set<Long> committed = readable(appId, nowMs);
+            if (shared == null) {
+                shared = new HashSet<>(committed);
+            } else {
+                shared.retainAll(committed);
+            }
+        }
+        return shared == null ? Optional.empty() : shared.stream().max(Long::compare);
+    }
+
+    /** The app's committed epoch, and those that were superseded only a short time ago. */
+    public Set<Long> readable(int appId, long nowMs) {
+        return schedule(appId).map(app -> app.epochs().readable(nowMs)).orElse(Set.of());
+    }
+
+    /** The app's committed epoch; 0 if none is known. */
+    public long committed(int appId) {
+        return schedule(appId).map(app -> app.epochs().committed()).orElse(0L);
+    }
+
+    /** The app's epoch that is in progress; 0 if there is none. */
+    public long wanted(int appId) {
+        return schedule(appId).map(app -> app.phase().wanted()).orElse(0L);
+    }
+
+    /** The partitions in which the epoch in progress has not ended. */
+    public List<Integer> behind(int appId) {
+        return schedule(appId).map(app -> app.epochs().behind(wanted(appId))).orElse(List.of());
+    }
+
+    private Optional<EpochSchedule> schedule(int appId) {
+        return Optional.ofNullable(apps.get(appId));
+    }
+
+    /** The schedule of an available app, which is created on first use. */
+    private Optional<EpochSchedule> track(int appId, Moment at) {
+        return schedule(appId)
+                .or(() -> at.state().findApp(appId).filter(App::isAvailable).map(app -> {
+                    EpochSchedule created = new EpochSchedule(appId, app.partitionCount());
+                    created.onEnvs(app.envs(), at.agreedMs(), at.nowMs());
+                    apps.put(appId, created);
+                    return created;
+                }));
+    }
+
+    private void readEnvs(Moment at) {
+        apps.keySet()
+                .removeIf(appId ->
+                        at.state().findApp(appId).filter(App::isAvailable).isEmpty());
+        for (App app : at.state().apps()) {
+            if (apps.containsKey(app.id()) || EpochEnvs.usesEpochs(app.envs())) {
+                track(app.id(), at).ifPresent(schedule -> schedule.onEnvs(app.envs(), at.agreedMs(), at.nowMs()));
+            }
+        }
+    }
+
+    private void notePublishes(Moment at) {
+        apps.forEach((appId, app) -> app.setPublishing(isPublishing(at.state(), appId), at.nowMs()));
+    }
+
+    private Set<Integer> due() {
+        Set<Integer> due = new TreeSet<>();
+        apps.forEach((appId, app) -> {
+            if (app.phase() instanceof EpochPhase.Due) {
+                due.add(appId);
+            }
+        });
+        return due;
+    }
+
+    private boolean canBegin(int appId) {
+        return schedule(appId).map(app -> app.phase().canBegin()).orElse(true);
+    }
+
+    private long begin(Set<Integer> which, Moment at) {
+        long epoch = numbers.next(at.state(), at.wallMs());
+        which.forEach(appId -> schedule(appId).ifPresent(app -> app.begin(epoch, at.nowMs(), at.wallMs())));
+        return epoch;
+    }
+
+    private void beginRequested(Moment at) {
+        Map<Long, Request> ready = new TreeMap<>(requests);
+        ready.values()
+                .removeIf(request ->
+                        request.epoch() != 0 || !request.apps().stream().allMatch(this::canBegin));
+        if (ready.isEmpty()) {
+            return;
+        }
+        // Apps that are due join in, so that those with the same interval keep the same epochs.
+        Set<Integer> which = due();
+        ready.values().forEach(request -> which.addAll(request.apps()));
+        long epoch = begin(which, at);
+        ready.forEach((id, request) -> requests.put(id, new Request(request.apps(), request.deadlineMs(), epoch)));
+    }
+
+    /** Answers the requests that are decided, begins an epoch for those that wait, and collects the orders. */
+    private Effects settle(Moment at) {
+        notePublishes(at);
+        Map<Long, Long> answers = new TreeMap<>();
+        requests.forEach((id, request) -> {
+            // An epoch that timed out was followed by another, the same for all apps that are behind.
+            long committed = request.epoch() == 0
+                    ? 0
+                    : common(request.apps(), at.nowMs())
+                            .filter(epoch -> epoch >= request.epoch())
+                            .orElse(0L);
+            if (committed != 0 || at.nowMs() >= request.deadlineMs()) {
+                answers.put(id, committed);
+            }
+        });
+        requests.keySet().removeAll(answers.keySet());
+        beginRequested(at);
+        List<EpochOrder> orders = new ArrayList<>();
+        if (at.state().format() >= SINCE) {
+            apps.values().forEach(app -> app.takeOrder(at.nowMs()).ifPresent(orders::add));
+        }
+        return new Effects(orders, answers);
+    }
+}

@@ -1,0 +1,81 @@
+package dev.sluice.meta.epoch.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.epoch.app.KeptEpochStatus.State;
+import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.wire.internal.KeptEpochReport;
+import dev.sluice.wire.internal.KeptEpochState;
+import dev.sluice.wire.internal.ReplicaReport;
+import dev.sluice.wire.internal.ReplicaRole;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the reports of a partition's two members mean. An empty cell is a member that has not reported. */
+class KeptEpochStatusTest {
+    private static final Gpid GPID = new Gpid(1, 0);
+    private static final long EPOCH = 7;
+    private static final HostPort FIRST = new HostPort("n1", 1);
+    private static final HostPort SECOND = new HostPort("n2", 1);
+
+    private final KeptEpochs kept = new KeptEpochs();
+
+    @ParameterizedTest
+    @CsvSource({
+        "7, STORED,    STORED,  STORED",
+        "7, IN_MEMORY, STORED,  STORING",
+        "7, MISSING,   STORED,  STORING",
+        "7,          , STORED,  STORING",
+        "7,          , MISSING, UNAVAILABLE",
+        "7, MISSING,   MISSING, LOST",
+        "6, STORED,    STORED,  STORED",
+        "6, MISSING,   STORED,  STALLED",
+        "6,          , STORED,  STALLED",
+        "6,          ,        , UNAVAILABLE"
+    })
+    void theStatusFollowsFromTheMembers(
+            int format, @Nullable KeptEpochState first, @Nullable KeptEpochState second, State expected) {
+        report(FIRST, first);
+        report(SECOND, second);
+
+        assertThat(kept.status(state(format), 1, EPOCH, node -> false).state()).isEqualTo(expected);
+    }
+
+    @Test
+    void theCopyOfADeadOrRestartedServerDoesNotCount() {
+        report(FIRST, KeptEpochState.STORED);
+        report(SECOND, KeptEpochState.MISSING);
+        MetaState restarted = state(7).replay(List.of(new NodeRegistered(FIRST, 2, 0)));
+
+        assertThat(kept.status(state(7), 1, EPOCH, FIRST::equals).isReadable()).isFalse();
+        assertThat(kept.status(restarted, 1, EPOCH, node -> false).isReadable()).isFalse();
+    }
+
+    private void report(HostPort node, @Nullable KeptEpochState state) {
+        ReplicaReport report = new ReplicaReport().setGpid(Wire.gpid(GPID)).setRole(ReplicaRole.SECONDARY);
+        kept.onReport(
+                node, 1, state == null ? report : report.setKeptEpochs(List.of(new KeptEpochReport(EPOCH, state))));
+    }
+
+    private static MetaState state(int format) {
+        MetaState created = MetaState.EMPTY.replay(List.of(
+                new FormatRaised(format),
+                new NodeRegistered(FIRST, 1, 0),
+                new NodeRegistered(SECOND, 1, 0),
+                new AppCreated(1, "users", "pegasus", 1, 2, new TreeMap<>(), true, false, 1)));
+        Configuration members = created.requirePartition(GPID).configuration().next(FIRST, List.of(SECOND));
+        return created.replay(List.of(new PartitionsConfigured(0, List.of(members))));
+    }
+}

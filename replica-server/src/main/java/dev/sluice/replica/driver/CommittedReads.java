@@ -1,0 +1,106 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.replica.epoch.EpochSnapshots;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.replication.History;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.wire.internal.LoadDirective;
+import dev.sluice.wire.internal.LoadGoal;
+import dev.sluice.wire.internal.PartitionDirective;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a primary readable in an app with {@code replica.read_epoch=committed}. Without a snapshot of the committed epoch it takes a
+ * substitute: a snapshot of its present rows, provided that these hold no load that another partition may still lack. Belongs to the
+ * replica's loop.
+ */
+final class CommittedReads {
+    private static final String ENV = "replica.read_epoch";
+
+    private final EngineSlot slot;
+    private final History history;
+    private final Supplier<ReplicaView> view;
+    private final Runnable onNews;
+    private @Nullable PartitionDirective told;
+    private boolean readsCommitted;
+    /** The last publish that this run has applied. */
+    private @Nullable Publish published;
+
+    /** @param onNews hears that there is a new substitute to report */
+    CommittedReads(EngineSlot slot, History history, Supplier<ReplicaView> view, Runnable onNews) {
+        this.slot = slot;
+        this.history = history;
+        this.view = view;
+        this.onNews = onNews;
+    }
+
+    /** Called before readers see the directive's envs, so that there is no moment without rows. */
+    void beforeDirective(PartitionDirective directive) {
+        if (directive.getBallot() < view.get().ballot().number()) {
+            return;
+        }
+        boolean didReadCommitted = readsCommitted;
+        told = directive;
+        readsCommitted = "committed".equals(directive.getApp().getEnvs().get(ENV));
+        slot.epochs().setHoldsCommitted(readsCommitted);
+        if (readsCommitted && !didReadCommitted && isServing()) {
+            // Readers have seen these rows already, and an older epoch would hide some of them again.
+            takeSubstitute();
+        }
+    }
+
+    void onPublished(Publish publish) {
+        if (published != null && published.loadId() < publish.loadId()) {
+            // A load starts only after the one before it has been published everywhere.
+            slot.epochs().onCommitted(published.epoch());
+        }
+        published = publish;
+    }
+
+    /** Takes or drops the substitute after anything has changed. */
+    void refresh() {
+        EpochSnapshots snapshots = slot.epochs();
+        PartitionDirective directive = told;
+        if (!readsCommitted || !view.get().isPrimary()) {
+            snapshots.dropSubstitute();
+            return;
+        }
+        // Only a primary's directive says whether a load is being published.
+        if (directive == null || directive.getBallot() != view.get().ballot().number()) {
+            return;
+        }
+        if (published != null && publishingLoadId(directive) > published.loadId()) {
+            // Every partition has this load, even if a new meta leader cannot name the committed epoch.
+            snapshots.onCommitted(published.epoch());
+        }
+        if (snapshots.findCommitted() == null && isServing() && !mayHaveUnfinishedLoad(directive)) {
+            takeSubstitute();
+        }
+    }
+
+    private boolean isServing() {
+        return view.get().isPrimary() && view.get().serving() && !slot.isVacant();
+    }
+
+    private boolean mayHaveUnfinishedLoad(PartitionDirective directive) {
+        long loadId = publishingLoadId(directive);
+        return loadId != Long.MAX_VALUE
+                && !slot.epochs().isCommitted(directive.getLoad().getEpoch())
+                && (history.mayPublishBehind(slot.appliedDecree(), loadId) || slot.publishedLoadId() >= loadId);
+    }
+
+    /** The load that some partitions may have and others not; {@link Long#MAX_VALUE} if there is none. */
+    private static long publishingLoadId(PartitionDirective directive) {
+        LoadDirective load = directive.getLoad();
+        // A goal that this release does not know may be one that publishes.
+        boolean isPublishing = load != null && (load.getGoal() == LoadGoal.PUBLISH || load.getGoal() == null);
+        return isPublishing ? load.getLoadId() : Long.MAX_VALUE;
+    }
+
+    private void takeSubstitute() {
+        // The epoch is read first: a publish that lands in between must still replace the substitute.
+        slot.epochs().takeSubstitute(slot.epoch(), slot.watched()::snapshot);
+        onNews.run();
+    }
+}

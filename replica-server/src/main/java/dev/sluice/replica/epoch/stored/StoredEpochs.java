@@ -1,0 +1,208 @@
+package dev.sluice.replica.epoch.stored;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.data.KeptEpochEnv;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.ReadableRows;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.wire.internal.KeptEpochReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a copy on disk of every epoch that the app's envs keep, and of no other. The meta leader removes an epoch from the envs when
+ * its time is over, so no clock is read here. Belongs to the replica's loop.
+ */
+public final class StoredEpochs {
+    private static final Logger LOG = LoggerFactory.getLogger(StoredEpochs.class);
+    /** The format version from which members answer requests for the rows of an epoch. */
+    private static final int FETCH_SINCE = 7;
+
+    private static final long LIST_RETRY_MS = 10_000;
+
+    private final StoredEpochServices services;
+    private final Gpid gpid;
+    private final Path directory;
+    private final EventLoop loop;
+    private final EngineSlot slot;
+    private final RoleHost replica;
+    private final Runnable onNews;
+    private final Map<Long, EpochCopy> copies = new ConcurrentSkipListMap<>();
+    /** Null until the meta leader has described the app: nothing is deleted before. */
+    private @Nullable Set<Long> kept;
+
+    private List<KeptEpochReport> reports = List.of();
+    private CompletableFuture<?> idle = CompletableFuture.completedFuture(true);
+    private long lastScrubMs;
+    private boolean closed;
+
+    /** @param onNews hears that {@link #reports} has changed */
+    public StoredEpochs(
+            StoredEpochServices services,
+            Gpid gpid,
+            Path directory,
+            EventLoop loop,
+            EngineSlot slot,
+            RoleHost replica,
+            Runnable onNews) {
+        this.services = services;
+        this.gpid = gpid;
+        this.directory = directory;
+        this.loop = loop;
+        this.slot = slot;
+        this.replica = replica;
+        this.onNews = onNews;
+    }
+
+    /** The rows of that epoch; null if there is no complete copy. Any thread. */
+    public @Nullable ReadableRows find(long epoch) {
+        EpochCopy copy = copies.get(epoch);
+        return copy == null ? null : copy.rows();
+    }
+
+    /** What the meta leader is told of each kept epoch. */
+    public List<KeptEpochReport> reports() {
+        return reports;
+    }
+
+    /** The app's envs, as the meta leader has just described them. */
+    public void onEnvs(Map<String, String> envs) {
+        if (kept == null) {
+            findLeftovers();
+        }
+        Set<Long> epochs = KeptEpochEnv.parse(envs).keySet();
+        kept = epochs;
+        epochs.forEach(this::track);
+        advance();
+    }
+
+    /** Advances the copies, and verifies them whenever the replica's scrub has completed again. */
+    public void onTick(long scrubCompletedMs) {
+        if (scrubCompletedMs != lastScrubMs) {
+            lastScrubMs = scrubCompletedMs;
+            verify();
+        }
+        advance();
+    }
+
+    /** Checks all copies against their checksums, in the background. */
+    public void verify() {
+        copies.values().forEach(EpochCopy::verify);
+    }
+
+    /** No step starts from now on. */
+    public void close() {
+        closed = true;
+        idle = CompletableFuture.allOf(
+                copies.values().stream().map(EpochCopy::close).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** After {@link #close}: completes when no step runs any more. */
+    public CompletableFuture<?> idle() {
+        return idle;
+    }
+
+    /** Closes the engines, once {@link #idle} has completed. Blocks; any thread. */
+    public void release() {
+        for (EpochCopy copy : copies.values()) {
+            try {
+                copy.release();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // the remaining engines are still closed, without waiting
+            }
+        }
+    }
+
+    private void track(long epoch) {
+        copies.computeIfAbsent(
+                epoch,
+                absent -> new EpochCopy(
+                        services,
+                        gpid,
+                        epoch,
+                        directory.resolve(Long.toString(epoch)),
+                        loop,
+                        slot,
+                        this::peers,
+                        this::noteChanges));
+    }
+
+    private void advance() {
+        Set<Long> epochs = kept;
+        if (closed || epochs == null) {
+            return;
+        }
+        copies.forEach((epoch, copy) -> {
+            copy.setKept(epochs.contains(epoch));
+            copy.advance();
+        });
+        noteChanges();
+        copies.values().removeIf(EpochCopy::isGone);
+    }
+
+    private void noteChanges() {
+        if (copies.isEmpty()) {
+            return;
+        }
+        Set<Long> epochs = kept == null ? Set.of() : kept;
+        slot.epochs()
+                .onKept(
+                        epochs,
+                        epochs.stream().filter(epoch -> find(epoch) != null).collect(Collectors.toSet()));
+        List<KeptEpochReport> now =
+                copies.values().stream().flatMap(copy -> copy.report().stream()).toList();
+        if (!now.equals(reports)) {
+            reports = now;
+            onNews.run();
+        }
+    }
+
+    /** Secondaries first, because the primary serves the clients. */
+    private List<HostPort> peers() {
+        if (services.format().getAsInt() < FETCH_SINCE) {
+            return List.of();
+        }
+        List<HostPort> members = new ArrayList<>(replica.role().configuration().secondaries());
+        HostPort primary = replica.role().configuration().primary();
+        if (primary != null) {
+            members.add(primary);
+        }
+        members.remove(services.self());
+        return members;
+    }
+
+    /** Tracks the copies of earlier runs, so that those are deleted that were released meanwhile. */
+    private void findLeftovers() {
+        if (closed) {
+            return;
+        }
+        services.maintenance(directory).execute(() -> {
+            try {
+                List<Long> found = services.files().list(directory).stream()
+                        .filter(name -> name.matches("\\d{1,18}"))
+                        .map(Long::parseLong)
+                        .toList();
+                loop.execute(() -> {
+                    if (!closed) {
+                        found.forEach(this::track);
+                    }
+                });
+            } catch (IOException e) {
+                LOG.warn("{}: cannot list {}", gpid, directory, e);
+                loop.execute(() -> loop.schedule(LIST_RETRY_MS, this::findLeftovers));
+            }
+        });
+    }
+}
