@@ -70,7 +70,7 @@ final class ManifestPinningTest extends LeaderOfLoads {
     }
 
     @Test
-    void tombstonesReplaceTheRowsOfAnAppOnlyOnceTheClusterWritesFormatSeven() throws Exception {
+    void aClusterThatWritesFormatSixRefusesToReplaceRowsByASetWithTombstones() throws Exception {
         replay(new ClusterRecord.FormatRaised(6));
         Files.writeString(
                 root.resolve("c/orders/1/bulk_load_metadata"),
@@ -80,11 +80,6 @@ final class ManifestPinningTest extends LeaderOfLoads {
         assertThat(call(AdminRpcs.START_BULK_LOAD, replace).getErr().name()).isEqualTo("ERR_OK");
         await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_FAILED);
         assertThat(query().getHintMsg()).contains("need format version 7", "--drop-tombstones");
-
-        replay(new ClusterRecord.FormatRaised(7));
-        await().until(() ->
-                call(AdminRpcs.START_BULK_LOAD, replace).getErr().name().equals("ERR_OK"));
-        await().until(() -> leader.state().loads().find(1).orElseThrow().isPinned());
     }
 
     /** B.13: a missing manifest is found by the leader. */

@@ -109,6 +109,27 @@ final class BehindFilterTest {
         }
     }
 
+    /** A replace puts its files into the last level, which RocksDB's own ingest-behind would keep out of compactions. */
+    @Test
+    void aManualCompactionRewritesTheFilesOfAReplace() throws IOException {
+        Path file = Ssts.write(directory.resolve("1.sst"), EngineContract.changes(Map.of("a", "1", "c", "1")));
+        try (Engine engine = open()) {
+            engine.publish(1, EngineContract.replacement(1), List.of(file));
+            assertThat(holds(engine, file)).isTrue();
+
+            engine.compact(Engine.ANY_LEVEL, true);
+
+            assertThat(holds(engine, file)).isFalse();
+            assertThat(EngineContract.rows(engine)).isEqualTo(Map.of("a", "1", "c", "1"));
+        }
+    }
+
+    private static boolean holds(Engine engine, Path staged) throws IOException {
+        return IngestLinks.anyIsLive(
+                List.of(staged),
+                engine.storedFiles().stream().map(StoredFile::path).toList());
+    }
+
     private Engine open() {
         return factory.open(directory.resolve("engine"), true);
     }
