@@ -24,7 +24,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no primary that answers"
-          description: "Start the replica servers that are dead; 'ls -d' in the shell names the apps, 'ddd_diagnose' what is lost."
+          description: "Start the replica servers that are dead; 'ls -d' in the shell names the apps, 'ddd_diagnose' what is lost. An app with the status RESTORE_FAILED must be restored again, or dropped."
 
       - alert: SluicePartitionsLackReplicas
         expr: partially_lost_partitions > 0 and meta_is_leader == 1

@@ -129,6 +129,8 @@ struct QueryConfigResponse {
     3: i32 partitionCount;
     4: bool isStateful;              // true for every app
     5: list<PartitionConfiguration> partitions = [];
+    // Ours.
+    1001: optional bool restoreFailed;  // the app refuses all clients until it is restored again
 }
 
 // ---- Apps
@@ -149,6 +151,8 @@ struct AppInfo {
     13: i32 initPartitionCount = -1;
     14: optional bool isBulkLoading;
     15: optional bool atomicIdempotent;
+    // Ours.
+    1001: optional bool restoreFailed;  // it refuses all clients until it is restored again
 }
 
 struct CreateAppOptions {
@@ -440,6 +444,7 @@ struct BackupItem {
     1007: optional i64 bytesPerSecond;
     1008: optional i64 secondsLeft;  // absent: not known
     1009: optional bool paused;
+    1010: optional bool canceled;    // isBackupFailed is true as well
     1020: optional i32 appId;
 }
 

@@ -312,6 +312,7 @@ struct SaveOrder {
     10: optional bool paused;                // nothing is to be written for now; what is in the store stays
     11: optional LoadedSet loaded;           // to go on from if there is no such checkpoint, or it is unfit
     12: optional bool withTombstones;        // deleted keys are written too; only since format 7
+    13: optional bool marked;                // true: write only where the leader's marker is; false: do not start yet; absent: there is no marker
 }
 
 // The whole desired state of one partition, to each of its members and learners.

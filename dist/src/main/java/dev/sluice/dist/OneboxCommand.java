@@ -31,6 +31,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class OneboxCommand implements Callable<Integer> {
     private static final int READY_TIMEOUT_MS = 60_000;
+    private static final int FORMAT_TIMEOUT_MS = 15_000;
 
     @Spec
     private CommandSpec spec;
@@ -126,6 +127,12 @@ final class OneboxCommand implements Callable<Integer> {
                 }
             }
             Readiness.await(client, layout.replicaServers().size(), READY_TIMEOUT_MS, hope);
+            Readiness.awaitNewestFormat(client, FORMAT_TIMEOUT_MS, hope).ifPresent(format -> {
+                spec.commandLine()
+                        .getErr()
+                        .println("Newer features are refused, because the cluster writes format version " + format);
+                spec.commandLine().getErr().flush();
+            });
         }
     }
 

@@ -31,6 +31,7 @@ final class ArchitectureTest {
         "dev.sluice.bulkload.load..",
         "dev.sluice.bulkload.throttle..",
         "dev.sluice.meta.state..",
+        "dev.sluice.meta.checkpoint.lifecycle..",
         "dev.sluice.meta.guardian..",
         "dev.sluice.meta.balancer..",
         "dev.sluice.meta.epoch.app..",

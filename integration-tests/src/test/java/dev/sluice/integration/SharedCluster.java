@@ -1,15 +1,12 @@
 package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
-import dev.sluice.common.rpc.Formats;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.Readiness;
 import java.io.IOException;
-import java.time.Duration;
 
 /** Makes a cluster that several tests share healthy before each of them, whatever the previous test left behind. */
 public final class SharedCluster {
@@ -31,10 +28,6 @@ public final class SharedCluster {
     public static void makeHealthy(Onebox onebox, SluiceClient client) throws IOException {
         onebox.startStoppedServers();
         Readiness.await(client, onebox.layout().replicaServers().size(), TIMEOUT_MS);
-        await().atMost(Duration.ofMillis(TIMEOUT_MS))
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(20))
-                .untilAsserted(() -> assertThat(client.admin().clusterInfo())
-                        .containsEntry("format", Integer.toString(Formats.NEWEST)));
+        assertThat(Readiness.awaitNewestFormat(client, TIMEOUT_MS, () -> {})).isEmpty();
     }
 }

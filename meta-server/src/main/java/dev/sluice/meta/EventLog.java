@@ -63,8 +63,7 @@ final class EventLog implements StateListener {
                     .filter(known -> known.epoch() == save.epoch())
                     .orElse(null);
             if (!save.equals(old)) {
-                boolean failed = !save.failure().isEmpty() && !save.failure().equals(CheckpointRun.CANCELED);
-                tell("checkpoint " + save.epoch(), after, save.appId(), what(old, save), failed);
+                tell("checkpoint " + save.epoch(), after, save.appId(), what(old, save), save.hasFailed());
             }
         }
     }
@@ -119,8 +118,8 @@ final class EventLog implements StateListener {
         if (save.isUnderWay()) {
             return save.isPaused() ? "is paused" : "goes on";
         }
-        return save.failure().isEmpty()
+        return save.isComplete()
                 ? "is complete: " + save.rows() + " rows, " + save.bytes() + " bytes"
-                : "has no result: " + save.failure();
+                : "has no result: " + save.reason();
     }
 }

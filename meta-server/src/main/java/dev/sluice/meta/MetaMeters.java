@@ -10,6 +10,7 @@ import dev.sluice.meta.node.NodeRegistry;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.Restores;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -45,6 +46,12 @@ final class MetaMeters {
                 "apps",
                 "Apps that can be used.",
                 () -> meters.state().apps().stream().filter(App::isAvailable).count());
+        metrics.gauge(
+                "restore_failed_apps",
+                "Apps that refuse all clients because their restore has failed or was canceled.",
+                () -> meters.state().apps().stream()
+                        .filter(app -> Restores.hasFailed(meters.state(), app))
+                        .count());
         metrics.gauge(
                 "dropped_apps",
                 "Apps that can be recalled.",
@@ -128,7 +135,9 @@ final class MetaMeters {
         long found = 0;
         for (App app : state.apps()) {
             if (app.isAvailable()) {
-                Predicate<Partition> ofApp = partition -> wanted.test(app, partition, isReadable.test(partition));
+                boolean isOpen = !Restores.hasFailed(state, app);
+                Predicate<Partition> ofApp =
+                        partition -> wanted.test(app, partition, isOpen && isReadable.test(partition));
                 found += state.partitionsOf(app.id()).stream().filter(ofApp).count();
             }
         }

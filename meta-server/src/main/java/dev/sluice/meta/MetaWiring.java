@@ -227,6 +227,7 @@ public record MetaWiring(
                 () -> registry.newestFormats(config.get(MetaOptions.ASSIGN_DELAY_MS)),
                 () -> config.get(MetaOptions.RAISE_FORMAT));
         owner.addListener(format);
+        format.register(world.commands());
         owner.addListener(new LeaderLog(world.self()));
         RestartForecast restart = wireCheckpoints(config, world, others, handlers);
 

@@ -9,13 +9,17 @@ import dev.sluice.wire.admin.QueryConfigResponse;
  * @param fullyHealthy with all their replicas
  * @param unhealthy the others
  * @param writeUnhealthy of these, those that may refuse writes: with fewer than two replicas
- * @param readUnhealthy of these, those that cannot be read: without a primary
+ * @param readUnhealthy of these, those that cannot be read: without a primary, or of an app whose restore has failed
  */
 public record AppHealth(int fullyHealthy, int unhealthy, int writeUnhealthy, int readUnhealthy) {
     static final AppHealth NONE = new AppHealth(0, 0, 0, 0);
 
     /** Counts the partitions of one app. */
     public static AppHealth of(QueryConfigResponse config) {
+        if (config.isRestoreFailed()) {
+            int all = config.getPartitionsSize();
+            return new AppHealth(0, all, all, all);
+        }
         AppHealth health = NONE;
         for (PartitionConfiguration partition : config.getPartitions()) {
             int primary = partition.getPrimary().isSet() ? 1 : 0;

@@ -111,7 +111,9 @@ public record AppListView(List<TextTable> shown) {
             boolean dropped = app.getStatus() == AppStatus.AS_DROPPED;
             general.add(
                     app.getAppId(),
-                    app.getStatus().name().substring("AS_".length()),
+                    app.isRestoreFailed()
+                            ? "RESTORE_FAILED"
+                            : app.getStatus().name().substring("AS_".length()),
                     app.getAppName(),
                     app.getAppType(),
                     app.getPartitionCount(),

@@ -25,11 +25,16 @@ public record AppView(List<TextTable> shown) {
                 .orElse(0);
         List<TextTable> tables = new ArrayList<>();
         tables.add(TextTable.facts("parameters").add("app_name", name).add("detailed", detailed));
-        tables.add(TextTable.facts("general")
+        TextTable general = TextTable.facts("general")
                 .add("app_name", name)
                 .add("app_id", config.getAppId())
                 .add("partition_count", config.getPartitionCount())
-                .add("max_replica_count", maxReplicas));
+                .add("max_replica_count", maxReplicas);
+        tables.add(
+                config.isRestoreFailed()
+                        ? general.add(
+                                "status", "RESTORE_FAILED: clients are refused; run restore_app again, or drop the app")
+                        : general);
         if (detailed) {
             addDetails(config, tables);
         }

@@ -67,7 +67,10 @@ final class ClusterChecks {
             }
         }
         for (AppInfo app : admin.listApps(AppStatus.AS_AVAILABLE)) {
-            findings.add(app(app.getAppName(), AppHealth.of(admin.queryConfig(app.getAppName()))));
+            findings.add(
+                    app.isRestoreFailed()
+                            ? failedRestore(app.getAppName())
+                            : app(app.getAppName(), AppHealth.of(admin.queryConfig(app.getAppName()))));
         }
         return findings;
     }
@@ -136,6 +139,14 @@ final class ClusterChecks {
             }
         }
         return findings.stream().filter(finding -> !finding.isFine()).toList();
+    }
+
+    private static Finding failedRestore(String name) {
+        return Finding.problem(
+                "app " + name,
+                "its restore has failed or was canceled, and it refuses all clients",
+                "'query_bulk_load_status -a " + name
+                        + "' in the shell shows the cause: fix it and run restore_app again, or drop the app");
     }
 
     static Finding app(String name, AppHealth health) {

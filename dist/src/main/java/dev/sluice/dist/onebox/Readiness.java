@@ -4,10 +4,15 @@ import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Formats;
+import dev.sluice.meta.MetaOptions;
+import dev.sluice.meta.format.FormatKeeper;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.NodeStatus;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -15,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Waits until a cluster serves. */
 public final class Readiness {
     private static final long POLL_MS = 20;
+    private static final long FORMAT_POLL_MS = 100;
 
     private Readiness() {}
 
@@ -57,6 +63,35 @@ public final class Readiness {
             ClientException.await(healthy);
         }
         hope.require();
+    }
+
+    /**
+     * Waits until the cluster writes the newest format version, which checkpoints and other features need. Returns what the version
+     * still waits for after the time-out, or at once if only the option {@code raise_format} holds it back.
+     */
+    public static <E extends Exception> Optional<String> awaitNewestFormat(
+            SluiceClient client, int timeoutMs, Hope<E> hope) throws E {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        while (true) {
+            hope.require();
+            String format = checkFormat(client.admin());
+            if (format.equals(Integer.toString(Formats.NEWEST))) {
+                return Optional.empty();
+            }
+            if (format.contains(MetaOptions.RAISE_FORMAT.name()) || System.nanoTime() > deadline) {
+                return Optional.of(format);
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(FORMAT_POLL_MS));
+        }
+    }
+
+    private static String checkFormat(AdminClient admin) {
+        try {
+            HostPort leader = HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", ""));
+            return admin.remoteCommand(leader, FormatKeeper.COMMAND, List.of());
+        } catch (ClientException e) {
+            return "unknown: " + e.getMessage();
+        }
     }
 
     /** True if the meta servers wait for {@code recover}. Takes until one leads. */

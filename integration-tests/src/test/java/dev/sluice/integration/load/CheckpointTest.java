@@ -26,6 +26,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.view.AppHealth;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.fileset.FilesetCommand;
@@ -564,6 +565,38 @@ final class CheckpointTest {
                                 checkpoints().query(failing).orElseThrow().failure())
                         .contains("failed 4 times")
                         .contains("is a file"));
+    }
+
+    @Test
+    void anAppWhoseRestoreFailedIsNotHealthyUntilItIsRestored() throws Exception {
+        fill(Map.of());
+        Path epoch = backups.resolve(Long.toString(save().epoch()));
+        Path partition = epoch.resolve(app).resolve("0");
+        Path aside = Files.createDirectory(directory.resolve("aside-" + app));
+        List<Path> files;
+        try (Stream<Path> listed = Files.list(partition)) {
+            files = listed.filter(file -> file.toString().endsWith(".sst")).toList();
+        }
+        for (Path file : files) {
+            Files.move(file, aside.resolve(file.getFileName()));
+        }
+        var admin = cluster.client().admin();
+
+        checkpoints().restore(copy, CheckpointSource.newest(epoch.toString()));
+        cluster.awaitEnd(copy, BulkLoadStatus.BLS_FAILED);
+
+        assertThat(admin.app(copy).isRestoreFailed()).isTrue();
+        assertThat(AppHealth.of(admin.queryConfig(copy)))
+                .isEqualTo(new AppHealth(0, PARTITIONS, PARTITIONS, PARTITIONS));
+        assertThat(cluster.meter(cluster.metaServer(), "restore_failed_apps")).isPositive();
+
+        for (Path file : files) {
+            Files.move(aside.resolve(file.getFileName()), file);
+        }
+        checkpoints().restore(copy, CheckpointSource.newest(epoch + "/"));
+        awaitRestored(copy);
+        assertThat(admin.app(copy).isRestoreFailed()).isFalse();
+        assertThat(admin.queryConfig(copy).isRestoreFailed()).isFalse();
     }
 
     @Test

@@ -66,6 +66,7 @@ final class Cluster implements StateListener {
     private final SimulatedNetwork network;
     private final InMemoryJournalGroup journals;
     private final FileSets fileSets = new FileSets();
+    private final CheckpointStores checkpointStores = new CheckpointStores(world, fileSets);
     private final Ledger ledger = new Ledger(fileSets::rowsOf);
     private final Images images = new Images(world);
     private final PublishesInHistories publishes = new PublishesInHistories();
@@ -181,6 +182,10 @@ final class Cluster implements StateListener {
 
     FileSets fileSets() {
         return fileSets;
+    }
+
+    CheckpointStores checkpointStores() {
+        return checkpointStores;
     }
 
     BlockStores stores() {

@@ -125,8 +125,13 @@ final class FileSets {
     }
 
     /** Brings the rows of a partition into the store, for a checkpoint: all, or what has changed since an older one. */
-    PartitionSink sink(FileSetLocation location, Optional<FileSetLocation> parent, int index, String name) {
-        return new SavedPartition(store, rowsByManifest, location, parent, index, name);
+    PartitionSink sink(
+            InMemoryBlockStore target,
+            FileSetLocation location,
+            Optional<FileSetLocation> parent,
+            int index,
+            String name) {
+        return new SavedPartition(target, rowsByManifest, location, parent, index, name);
     }
 
     /** Lets something go wrong with one file of a set, and says what; the set is damaged for good, or fails a few reads. */

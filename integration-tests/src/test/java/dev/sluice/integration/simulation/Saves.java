@@ -82,7 +82,7 @@ final class Saves {
         if (chance.oneIn(3)) {
             deleteOne(state.checkpointsOf(app.id()), app.name());
         }
-        if (restores && save != null && save.failure().isEmpty() && chance.oneIn(3)) {
+        if (restores && save != null && save.isComplete() && chance.oneIn(3)) {
             restore();
         }
         Map<Integer, Long> decrees = new TreeMap<>();
@@ -179,7 +179,7 @@ final class Saves {
         cluster.world().count("checkpoints complete", entries.size());
         cluster.world().count("apps restored", state.findApp(RESTORED).isPresent() ? 1 : 0);
         List<Long> epochs = entries.stream().map(Entry::epoch).toList();
-        state.findSave(appId).filter(save -> save.failure().isEmpty()).ifPresent(save -> {
+        state.findSave(appId).filter(CheckpointRun::isComplete).ifPresent(save -> {
             if (!epochs.contains(save.epoch())) {
                 throw new AssertionError(save + " is not in the store");
             }

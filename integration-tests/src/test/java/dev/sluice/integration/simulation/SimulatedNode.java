@@ -171,13 +171,12 @@ final class SimulatedNode {
                                 logWriter),
                         loads,
                         new NodeCheckpoints(
-                                cluster.stores(),
+                                cluster.checkpointStores().of(address),
                                 throttle.budget(),
                                 process,
                                 new TransferSlots(ReplicaOptions.SAVES_MAX.defaultValue(), throttle.budget(), process),
                                 process.pool(chance, 100),
-                                (store, location, parent, index, directory, stop) -> cluster.fileSets()
-                                        .sink(location, parent, index, machine + "-" + process.wallMs())),
+                                cluster.checkpointStores().sinks(machine, process)),
                         throttle,
                         path -> maintenance,
                         process.pool(chance, 200),

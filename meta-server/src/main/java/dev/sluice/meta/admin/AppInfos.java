@@ -2,6 +2,7 @@ package dev.sluice.meta.admin;
 
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Restores;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 
@@ -10,7 +11,7 @@ final class AppInfos {
     private AppInfos() {}
 
     static AppInfo onWire(MetaState state, App app) {
-        return new AppInfo()
+        AppInfo info = new AppInfo()
                 .setStatus(status(app))
                 .setAppType(app.type())
                 .setAppName(app.name())
@@ -25,6 +26,7 @@ final class AppInfos {
                 .setInitPartitionCount(app.partitionCount())
                 .setIsBulkLoading(isLoading(state, app))
                 .setAtomicIdempotent(app.atomicIdempotent());
+        return Restores.hasFailed(state, app) ? info.setRestoreFailed(true) : info;
     }
 
     private static boolean isLoading(MetaState state, App app) {

@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.Restores;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigRequest;
@@ -52,12 +53,13 @@ final class RoutingQuery {
                                     : configuration.setPrimary(Wire.addressOrNone(null));
                         })
                         .toList();
-        return new QueryConfigResponse()
+        QueryConfigResponse response = new QueryConfigResponse()
                 .setErr(Wire.error(ErrorCode.ERR_OK))
                 .setAppId(app.id())
                 .setPartitionCount(app.partitionCount())
                 .setIsStateful(true)
                 .setPartitions(partitions);
+        return Restores.hasFailed(state, app) ? response.setRestoreFailed(true) : response;
     }
 
     static QueryConfigResponse refuse(ErrorCode error) {

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.store.BlockStores.Place;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.checkpoint.lifecycle.RunEvent;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
@@ -35,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers what clients want of checkpoints: start, query, pause, cancel. In the words of Pegasus' backups, as far as it has them. */
 public final class CheckpointHandlers {
-    private static final String COMPLETING = "all partitions are written, it ends within moments";
-
     private final MetaLeader leader;
     private final BlockStores stores;
     private final StoreExecutors storeThreads;
@@ -186,13 +185,11 @@ public final class CheckpointHandlers {
             if (save == null) {
                 return Decision.reply(canceled(ErrorCode.ERR_INACTIVE_STATE, noneUnderWay(request.getAppName())));
             }
-            if (driver.isCompleting(save)) {
-                return Decision.reply(canceled(ErrorCode.ERR_INVALID_STATE, COMPLETING));
+            Optional<String> refusal = driver.findRefusal(save, new RunEvent.CancelRequested());
+            if (refusal.isPresent()) {
+                return Decision.reply(canceled(ErrorCode.ERR_INVALID_STATE, refusal.get()));
             }
-            return new Decision<>(
-                    canceled(ErrorCode.ERR_OK, ""),
-                    CheckpointDriver.endOf(state, save, wallMs, CheckpointRun.CANCELED, 0, 0)
-                            .records());
+            return Decision.record(canceled(ErrorCode.ERR_OK, ""), CheckpointRecord.cancel(state, save, wallMs));
         };
     }
 
@@ -206,8 +203,9 @@ public final class CheckpointHandlers {
             if (tooOld.isPresent()) {
                 return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
             }
-            if (driver.isCompleting(save)) {
-                return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, COMPLETING));
+            Optional<String> refusal = driver.findRefusal(save, new RunEvent.PauseRequested());
+            if (refusal.isPresent()) {
+                return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, refusal.get()));
             }
             return Decision.record(
                     changed(ErrorCode.ERR_OK, ""), new SavePaused(save.appId(), save.epoch(), !request.isGoesOn()));

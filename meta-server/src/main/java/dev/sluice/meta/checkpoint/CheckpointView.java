@@ -1,6 +1,9 @@
 package dev.sluice.meta.checkpoint;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.checkpoint.lifecycle.ActiveCheckpoint;
+import dev.sluice.meta.checkpoint.lifecycle.Writers;
+import dev.sluice.meta.state.CheckpointOutcome;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.BackupItem;
@@ -9,6 +12,7 @@ import dev.sluice.wire.internal.SavePhase;
 import dev.sluice.wire.internal.SaveReport;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** How far the making of a checkpoint is, and what it waits for, in the words of clients. */
 final class CheckpointView {
@@ -27,8 +31,10 @@ final class CheckpointView {
                 .setBackupPath(save.root())
                 .setStartTimeMs(save.startedAtMs())
                 .setEndTimeMs(save.endedAtMs())
-                .setIsBackupFailed(!save.failure().isEmpty())
-                .setMessage(save.failure())
+                // Pegasus and older clients know a canceled checkpoint as a failed one with this message.
+                .setIsBackupFailed(!save.isUnderWay() && !save.isComplete())
+                .setMessage(save.reason())
+                .setCanceled(save.outcome().equals(Optional.of(CheckpointOutcome.CANCELED)))
                 .setPlace(save.place())
                 .setRows(save.rows())
                 .setBytes(save.bytes())
@@ -36,9 +42,10 @@ final class CheckpointView {
     }
 
     /** The same with what the writers say. */
-    static BackupItem with(BackupItem item, CheckpointRun save, Writers writers, long nowMs) {
+    static BackupItem with(BackupItem item, ActiveCheckpoint active, long nowMs) {
+        Writers writers = active.writers();
         List<BackupPartition> partitions = writers.all().stream()
-                .map(partition -> describe(save, partition, nowMs))
+                .map(partition -> describe(active, partition, nowMs))
                 .toList();
         item.setPartitions(partitions)
                 .setRows(writers.sum(SaveReport::getRowsDone))
@@ -49,7 +56,7 @@ final class CheckpointView {
         return item;
     }
 
-    private static BackupPartition describe(CheckpointRun save, Writers.Partition partition, long nowMs) {
+    private static BackupPartition describe(ActiveCheckpoint active, Writers.Partition partition, long nowMs) {
         BackupPartition described = new BackupPartition().setMessage(partition.failure());
         HostPort writer = partition.writer();
         SaveReport last = partition.last();
@@ -57,8 +64,14 @@ final class CheckpointView {
             return described.setState("no member lives").setWaitsFor("a member that lives");
         }
         described.setWriter(writer.toString());
-        if (save.isPaused() && partition.digest().isEmpty()) {
+        if (active.run().isPaused() && partition.digest().isEmpty()) {
             return described.setState("paused").setWaitsFor("resume_checkpoint");
+        }
+        if (last == null && !active.mayMembersStart()) {
+            return described
+                    .setState("asked")
+                    .setWaitsFor(
+                            "the meta leader's first write to " + active.run().place());
         }
         if (last == null) {
             return described.setState("asked").setWaitsFor("the first word of " + writer);

@@ -130,11 +130,13 @@ public final class ListHandler {
         long endMs = clock.nowMs() + PAGE_MS;
         List<Candidate> candidates = new ArrayList<>();
         for (Where where : places) {
-            CheckpointDirectory directory =
-                    new CheckpointDirectory(stores.require(where.place.provider()), where.place.path());
-            directory.epochs().stream()
+            CheckpointDirectory.Selection named =
+                    new CheckpointDirectory(stores.require(where.place.provider()), where.place.path()).select();
+            Set<String> appNames = named.app().isEmpty() ? where.appNames : Set.of(named.app());
+            List<Long> epochs = named.epoch() == 0 ? named.directory().epochs() : List.of(named.epoch());
+            epochs.stream()
                     .filter(epoch -> beforeEpoch == 0 || epoch < beforeEpoch)
-                    .forEach(epoch -> candidates.add(new Candidate(epoch, directory, where.appNames)));
+                    .forEach(epoch -> candidates.add(new Candidate(epoch, named.directory(), appNames)));
         }
         candidates.sort(Comparator.comparingLong(Candidate::epoch).reversed());
         List<ListedBackup> found = new ArrayList<>();

@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
 record MadeCheckpoints(BlockStores stores, StopSignal stop) {
     private static final Logger LOG = LoggerFactory.getLogger(MadeCheckpoints.class);
 
+    /** Reasons are kept in the meta state. */
+    private static final int REASON_CHARS_MAX = 500;
+
     private static FileSetLocation location(Checkpoint checkpoint) {
         return CheckpointDirectory.location(checkpoint.root(), checkpoint.epoch(), checkpoint.appName());
     }
@@ -50,7 +53,8 @@ record MadeCheckpoints(BlockStores stores, StopSignal stop) {
             } catch (SourceException e) {
                 LOG.warn("checkpoint {} failed verification: {}", checkpoint.epoch(), e.getMessage());
                 if (e.code() == ErrorCode.ERR_CORRUPTION) {
-                    damage.put(checkpoint.epoch(), String.valueOf(e.getMessage()));
+                    String reason = String.valueOf(e.getMessage());
+                    damage.put(checkpoint.epoch(), reason.substring(0, Math.min(reason.length(), REASON_CHARS_MAX)));
                 }
             }
         }

@@ -13,8 +13,10 @@ import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRecord;
 import dev.sluice.meta.state.CheckpointRecord.SavesDeleted;
 import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
 import java.util.HashMap;
@@ -42,7 +44,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private final StopSignal closing = new StopSignal();
     private final MadeCheckpoints files;
     private final TransferThrottle throttle;
-    /** Why checkpoints are corrupt, by epoch. Not journaled: every leader verifies again before it deletes. */
+    /** Why checkpoints are corrupt, by epoch. Journaled from format 7 on; every leader verifies again before it deletes. */
     private final Map<Long, String> damage = new ConcurrentHashMap<>();
     /** Until when an app is left alone: its store is asked, or has failed. */
     private final Map<Integer, Long> restsUntilMs = new HashMap<>();
@@ -61,12 +63,12 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         this.throttle = new TransferThrottle(VERIFY_BYTES_PER_SECOND, loop);
     }
 
-    /** Why the checkpoint is corrupt, if this leader found that it is; from any thread. */
+    /** Why the checkpoint is corrupt, if a verification found that it is; from any thread. */
     public Optional<String> findDamage(long epoch) {
         return Optional.ofNullable(damage.get(epoch));
     }
 
-    /** How many checkpoints this leader found corrupt and has not deleted; from any thread. */
+    /** How many checkpoints were found corrupt and are not deleted; from any thread. */
     public int damagedCount() {
         return damage.size();
     }
@@ -84,6 +86,11 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     public void onLeading(long term, MetaState state) {
         leadingTerm = term;
         restsUntilMs.clear();
+        damage.clear();
+        state.appCheckpoints().stream()
+                .flatMap(ofApp -> ofApp.made().stream())
+                .filter(made -> made.damage() != null)
+                .forEach(made -> damage.put(made.epoch(), made.damage()));
         look(term);
     }
 
@@ -105,11 +112,35 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
                         .flatMap(ofApp -> ofApp.made().stream())
                         .noneMatch(made -> made.epoch() == epoch));
         for (AppCheckpoints checkpoints : state.appCheckpoints()) {
+            recordFindings(state, checkpoints.appId());
             if (restsUntilMs.getOrDefault(checkpoints.appId(), 0L) <= loop.nowMs()) {
                 restsUntilMs.remove(checkpoints.appId());
                 look(state, checkpoints);
             }
         }
+    }
+
+    private void recordFindings(MetaState seen, int appId) {
+        if (!unrecordedFindings(seen, appId).isEmpty()) {
+            long term = leadingTerm;
+            var unused = leader.submit((state, wallMs) ->
+                            new Decision<>(true, leadingTerm == term ? unrecordedFindings(state, appId) : List.of()))
+                    .exceptionally(refused -> {
+                        LOG.warn("app {}: the findings of verification are not recorded yet", appId, refused);
+                        return false;
+                    });
+        }
+    }
+
+    private List<MetaRecord> unrecordedFindings(MetaState state, int appId) {
+        if (state.format() < CheckpointRecord.OUTCOMES_SINCE) {
+            return List.of();
+        }
+        return state.checkpointsOf(appId).made().stream()
+                .filter(made -> (made.damage() != null) != damage.containsKey(made.epoch()))
+                .<MetaRecord>map(
+                        made -> new CheckpointRecord.SaveVerified(appId, made.epoch(), damage.get(made.epoch())))
+                .toList();
     }
 
     private void look(MetaState state, AppCheckpoints checkpoints) {

@@ -3,6 +3,7 @@ package dev.sluice.meta.format;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Formats;
@@ -31,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * when they registered.
  */
 public final class FormatKeeper implements StateListener {
+    /** The remote command that checks at once. */
+    public static final String COMMAND = "meta.check-format";
+
     private static final Logger LOG = LoggerFactory.getLogger(FormatKeeper.class);
     private static final long LOOK_EVERY_MS = 5_000;
     private static final int ANSWER_MS = 2_000;
@@ -86,11 +90,27 @@ public final class FormatKeeper implements StateListener {
     }
 
     private void look(long of) {
-        MetaState state = leader.state();
-        if (of != term || state.format() >= Formats.NEWEST) {
-            return;
+        if (of == term && leader.state().format() < Formats.NEWEST) {
+            loop.schedule(LOOK_EVERY_MS, () -> look(of));
+            askServers(of);
         }
-        loop.schedule(LOOK_EVERY_MS, () -> look(of));
+    }
+
+    /** Adds the command that asks the servers at once. */
+    public void register(RemoteCommands commands) {
+        commands.register(
+                COMMAND, "Checks now whether the format version can be raised; shows the last result.", arguments -> {
+                    loop.execute(() -> {
+                        if (term != 0 && leader.state().format() < Formats.NEWEST) {
+                            askServers(term);
+                        }
+                    });
+                    return describe();
+                });
+    }
+
+    private void askServers(long of) {
+        MetaState state = leader.state();
         // A cluster without replica servers is only just being made.
         if (state.clusterId().isEmpty() || state.nodes().isEmpty()) {
             return;

@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Restores;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.ClusterInfoRequest;
@@ -63,7 +64,7 @@ final class PageState {
         List<Object> work = new ArrayList<>();
         for (App app : now.apps()) {
             if (app.isAvailable()) {
-                apps.add(describe(app, servers));
+                apps.add(describe(app, Restores.hasFailed(now, app), servers));
                 now.loads().find(app.id()).ifPresent(load -> work.add(describe(app, load)));
                 now.findSave(app.id()).ifPresent(save -> work.add(describe(app, save)));
             }
@@ -101,7 +102,7 @@ final class PageState {
     }
 
     /** @param servers the members of this app are counted there */
-    private Map<String, Object> describe(App app, Map<HostPort, Server> servers) {
+    private Map<String, Object> describe(App app, boolean restoreFailed, Map<HostPort, Server> servers) {
         int healthy = 0;
         int unwritable = 0;
         int unreadable = 0;
@@ -109,7 +110,7 @@ final class PageState {
                         AdminRpcs.QUERY_CONFIG, new QueryConfigRequest().setAppName(app.name()))
                 .getPartitions()) {
             Server primary = Wire.find(partition.getPrimary()).map(servers::get).orElse(null);
-            boolean isRead = primary != null && primary.alive;
+            boolean isRead = primary != null && primary.alive && !restoreFailed;
             int live = isRead ? 1 : 0;
             if (primary != null) {
                 primary.primaries++;
@@ -130,6 +131,7 @@ final class PageState {
         fields.put("name", app.name());
         fields.put("partitions", app.partitionCount());
         fields.put("replicas", app.maxReplicaCount());
+        fields.put("restoreFailed", restoreFailed);
         fields.put("healthy", healthy);
         fields.put("unwritable", unwritable);
         fields.put("unreadable", unreadable);

@@ -1,7 +1,6 @@
 package dev.sluice.meta.http;
 
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPartition;
@@ -140,7 +139,7 @@ final class WorkView {
         boolean paused = save.isPaused();
         String message = save.getMessage() == null ? "" : save.getMessage();
         fields.put("running", running);
-        boolean failed = save.isIsBackupFailed() && !message.equals(CheckpointRun.CANCELED);
+        boolean failed = save.isIsBackupFailed() && !save.isCanceled();
         String result = failed ? "failed" : save.isIsBackupFailed() ? "canceled" : "succeeded";
         fields.put("state", running ? (paused ? "paused" : "writing") : result);
         fields.put("failed", failed);

@@ -1,6 +1,8 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.sluice.bulkload.load.LoadSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A checkpoint of an app that this cluster has made, and may delete.
@@ -12,6 +14,7 @@ import dev.sluice.bulkload.load.LoadSource;
  * @param endedAtMs when it was complete
  * @param isScheduled a schedule wanted it, and says how long it stays
  * @param isGivenUp its files are being deleted
+ * @param damage why the last verification found it corrupt; null if it did not
  */
 public record Checkpoint(
         long epoch,
@@ -21,7 +24,8 @@ public record Checkpoint(
         long atMs,
         long endedAtMs,
         boolean isScheduled,
-        boolean isGivenUp) {
+        boolean isGivenUp,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String damage) {
     static Checkpoint of(CheckpointRun save) {
         return new Checkpoint(
                 save.epoch(),
@@ -31,7 +35,8 @@ public record Checkpoint(
                 save.startedAtMs(),
                 save.endedAtMs(),
                 save.isScheduled(),
-                false);
+                false,
+                null);
     }
 
     /** Epochs are of one clock: the same one under another path is a copy, or the same place under another name. */
@@ -41,10 +46,14 @@ public record Checkpoint(
 
     /** No schedule says any more how long it stays. */
     Checkpoint released() {
-        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, false, isGivenUp);
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, false, isGivenUp, damage);
     }
 
     Checkpoint givenUp() {
-        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, true);
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, true, damage);
+    }
+
+    Checkpoint withDamage(@Nullable String found) {
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, isGivenUp, found);
     }
 }

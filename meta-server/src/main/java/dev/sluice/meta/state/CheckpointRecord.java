@@ -13,6 +13,9 @@ public sealed interface CheckpointRecord extends MetaRecord {
     /** The one from which on the cluster remembers those that it has made, and schedules. */
     int REMEMBERED_SINCE = 6;
 
+    /** The format version that records cancellations as such, and the findings of verification. */
+    int OUTCOMES_SINCE = 7;
+
     int appId();
 
     @Override
@@ -30,6 +33,9 @@ public sealed interface CheckpointRecord extends MetaRecord {
 
         @Override
         public int since() {
+            if (save.isCanceled()) {
+                return OUTCOMES_SINCE;
+            }
             return save.isScheduled() || save.parentEpoch() != 0 ? REMEMBERED_SINCE : SINCE;
         }
 
@@ -54,6 +60,48 @@ public sealed interface CheckpointRecord extends MetaRecord {
                     .map(save -> save.ended(atMs, failure, rows, bytes))
                     .map(save -> remember(state.withSave(save), save))
                     .orElse(state);
+        }
+    }
+
+    /** An operator has canceled the checkpoint. If it is not under way any more, nothing changes. */
+    @JsonTypeName("save_canceled")
+    record SaveCanceled(int appId, long epoch, long atMs) implements CheckpointRecord {
+        @Override
+        public int since() {
+            return OUTCOMES_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.findSave(appId)
+                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
+                    .map(save -> state.withSave(save.canceled(atMs)))
+                    .orElse(state);
+        }
+    }
+
+    /** The record that cancels a checkpoint in the format that the cluster writes. */
+    static CheckpointRecord cancel(MetaState state, CheckpointRun run, long wallMs) {
+        long atMs = Math.max(1, wallMs);
+        return state.format() >= OUTCOMES_SINCE
+                ? new SaveCanceled(run.appId(), run.epoch(), atMs)
+                : new SaveEnded(run.appId(), run.epoch(), atMs, CheckpointRun.STORED_CANCELLATION, 0, 0);
+    }
+
+    /** Verification has found a checkpoint corrupt for that reason, or intact again if the reason is null. */
+    @JsonTypeName("save_verified")
+    record SaveVerified(int appId, long epoch, @Nullable String damage) implements CheckpointRecord {
+        @Override
+        public int since() {
+            return OUTCOMES_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            AppCheckpoints checkpoints = state.checkpointsOf(appId);
+            return state.withAppCheckpoints(checkpoints.with(checkpoints.made().stream()
+                    .map(made -> made.epoch() == epoch ? made.withDamage(damage) : made)
+                    .toList()));
         }
     }
 

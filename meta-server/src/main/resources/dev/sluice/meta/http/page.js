@@ -125,6 +125,7 @@ function fillEnded(tr, work) {
 }
 
 function health(app) {
+  if (app.restoreFailed) return ["restore failed: clients are refused", "bad"];
   if (app.unreadable) return [app.unreadable + " of " + app.partitions + " partitions cannot be read", "bad"];
   if (app.unwritable) return [app.unwritable + " of " + app.partitions + " partitions may refuse writes", "bad"];
   if (app.healthy < app.partitions) return [app.partitions - app.healthy + " of " + app.partitions + " partitions lack replicas", "bad"];

@@ -45,12 +45,13 @@ final class CheckpointsByThemselvesTest {
     private final MetaLeader leader = new MetaLeader(time, journal, failure -> {
         throw new AssertionError(failure);
     });
+    private final RetentionDriver retention = new RetentionDriver(leader, time, stores, (name, owner) -> time::execute);
     private final CheckpointAges ages = new CheckpointAges(leader, time);
 
     @BeforeEach
     void start() {
         leader.addListener(new ScheduleDriver(leader, time));
-        leader.addListener(new RetentionDriver(leader, time, stores, (store, owner) -> time::execute));
+        leader.addListener(retention);
         leader.start();
         journal.lead();
         time.runDue();
@@ -237,5 +238,25 @@ final class CheckpointsByThemselvesTest {
             complete(true);
         }
         assertThat(full).isEqualTo(2);
+    }
+
+    @Test
+    void aNewLeaderKnowsWhichCheckpointsAreCorrupt() throws Exception {
+        record(new FormatRaised(7));
+        time.advance(2_000);
+        complete(true);
+        time.advance(HOUR);
+        long corrupt = complete(true);
+        put("/b/" + corrupt + "/users/0/bulk_load_metadata", "garbage");
+        time.advance(5_000);
+        assertThat(retention.findDamage(corrupt)).isPresent();
+
+        journal.loseLeadership(0);
+        time.runDue();
+        journal.lead();
+        time.runDue();
+
+        assertThat(retention.findDamage(corrupt)).get().asString().contains("bulk_load_metadata");
+        assertThat(leader.state().checkpointsOf(1).complete().get(0).damage()).contains("bulk_load_metadata");
     }
 }

@@ -117,7 +117,7 @@ final class ScheduleRulesTest {
         set(daily("13:00"));
         assertThat(runUntil("2026-03-27T13:45", "the disk is full"))
                 .containsExactly("2026-03-27T13:00", "2026-03-27T13:20", "2026-03-27T13:40");
-        assertThat(runUntil("2026-03-27T20:00", CheckpointRun.CANCELED)).isEmpty();
+        assertThat(runUntil("2026-03-27T20:00", "canceled by an operator")).isEmpty();
     }
 
     @Test

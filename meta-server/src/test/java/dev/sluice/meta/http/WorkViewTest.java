@@ -82,6 +82,7 @@ class WorkViewTest {
     void aCheckpointEndsAsItEnded(long endedMs, boolean hasNone, String message, String state, boolean failed) {
         Map<String, Object> shown = WorkView.of(new BackupItem()
                 .setEndTimeMs(endedMs)
+                .setCanceled(state.equals("canceled"))
                 .setIsBackupFailed(hasNone)
                 .setMessage(message)
                 .setPartitions(List.of(new BackupPartition())));

@@ -96,13 +96,13 @@ class JournalEntryTest {
             new CheckpointRecord.SavesGivenUp(1001, List.of(5100L)),
             new CheckpointRecord.SavesDeleted(1001, List.of(5100L)),
             new CheckpointRecord.ScheduleSet(1001, null),
-            new CheckpointRecord.SaveStarted(
-                    CheckpointRun.begun(1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
-                            .onTopOf(new AppCheckpoints(
-                                    1001,
-                                    List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false)),
-                                    null,
-                                    0))),
+            new CheckpointRecord.SaveStarted(CheckpointRun.begun(
+                            1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
+                    .onTopOf(new AppCheckpoints(
+                            1001,
+                            List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false, null)),
+                            null,
+                            0))),
             new CheckpointRecord.SaveEnded(1001, 5600, 5700, "the store is full", 0, 0),
             new LoadRecord.LoadStarted(new LoadPlan(
                     5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800)),
@@ -128,7 +128,14 @@ class JournalEntryTest {
                             "",
                             7000)),
             new PartitionRecord.PartitionsSuspended(
-                    List.of(new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2)))));
+                    List.of(new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2)))),
+            new CheckpointRecord.SaveStarted(
+                    CheckpointRun.begun(1001, 6100, "local", "backups", "/backups/6100/users", "users", 6100)),
+            new CheckpointRecord.SaveCanceled(1001, 6100, 6200),
+            new CheckpointRecord.SaveVerified(1001, 5400, "0.sst: wrong MD5"),
+            new CheckpointRecord.SaveStarted(
+                    CheckpointRun.begun(1001, 6300, "local", "backups", "/backups/6300/users", "users", 6300)
+                            .canceled(6400)));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -185,7 +192,11 @@ class JournalEntryTest {
             assertThat(new JournalEntry(1, 1, List.of(record)).format())
                     .as(record.toString())
                     .isEqualTo(
-                            record.toString().contains("fullEveryMs=7000") || name.equals("PartitionsSuspended")
+                            record.toString().contains("fullEveryMs=7000")
+                                            || name.equals("PartitionsSuspended")
+                                            || record.toString().contains("isCanceled=true")
+                                            || name.equals("SaveCanceled")
+                                            || name.equals("SaveVerified")
                                     ? 7
                                     : first);
         }

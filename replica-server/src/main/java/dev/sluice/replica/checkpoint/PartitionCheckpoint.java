@@ -92,7 +92,7 @@ public final class PartitionCheckpoint {
         if (attempt != null && written != engine && attempt.report().getPhase() != SavePhase.WRITTEN) {
             end();
         }
-        if (attempt == null && engine != null && appliedDecree >= decree && !wanted.isPaused()) {
+        if (attempt == null && engine != null && appliedDecree >= decree && mayStart(wanted)) {
             begin(wanted, engine);
         } else if (attempt != null && attempt.report().getPhase() == SavePhase.WAITING) {
             node.slots().review();
@@ -101,6 +101,10 @@ public final class PartitionCheckpoint {
                 && loop.nowMs() - reportedMs >= REPORT_MS) {
             tell();
         }
+    }
+
+    private static boolean mayStart(SaveOrder order) {
+        return !order.isPaused() && (order.isMarked() || !order.isSetMarked());
     }
 
     private void begin(SaveOrder wanted, Engine engine) {

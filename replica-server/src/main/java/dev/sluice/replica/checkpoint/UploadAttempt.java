@@ -2,12 +2,14 @@ package dev.sluice.replica.checkpoint;
 
 import dev.sluice.bulkload.build.PartitionSink;
 import dev.sluice.bulkload.build.UnfitParentException;
+import dev.sluice.bulkload.checkpoint.UploadedSet;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.Timetag;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
@@ -173,8 +175,29 @@ final class UploadAttempt {
             report = says(SavePhase.FAILED, 0, 0).setMessage(e.toString());
             throw e;
         } finally {
+            deleteDirectoriesIfGivenUp();
             releaseSlot();
             onEnd.run();
+        }
+    }
+
+    private UploadedSet set() throws SourceException {
+        BlockStore store = node.stores().require(order.getProviderName());
+        return new UploadedSet(store, location(order.getEpoch()), new Patience(store, stop));
+    }
+
+    /** An attempt that hung may have created directories after the leader's cleanup. */
+    private void deleteDirectoriesIfGivenUp() {
+        if (order.isMarked() && stop.isStopped()) {
+            try {
+                set().deleteDirectoriesIfGivenUp(gpid.partitionIndex());
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn(
+                        "{}: empty directories of checkpoint {} may be left: {}",
+                        gpid,
+                        order.getEpoch(),
+                        e.getMessage());
+            }
         }
     }
 
@@ -185,6 +208,10 @@ final class UploadAttempt {
 
     /** In the first way that is fit, the cheapest first. */
     private void write() throws IOException, SourceException, StoppedException {
+        if (order.isMarked()) {
+            report = says(SavePhase.WRITING, 0, 0);
+            set().requireShared();
+        }
         long parent = order.getParentEpoch();
         if (parent > 0 && tryToWrite("checkpoint " + parent, store -> open(store, Optional.of(location(parent))))) {
             return;

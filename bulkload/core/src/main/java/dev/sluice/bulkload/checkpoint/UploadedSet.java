@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A set in a directory of its own, whose partitions are brought by {@link PartitionUpload}s. It is there once {@link #complete} has
@@ -26,6 +27,9 @@ import java.util.stream.IntStream;
  * place. So two that complete the same set at once do no harm to readers that look at digests, as Sluice does.
  */
 public final class UploadedSet {
+    /** Exists from before the first partition is written until the description is. */
+    private static final String MARKER_NAME = "checkpoint_in_progress";
+
     private final FileSetLocation location;
     private final String clusterId;
     private final FileSetSource source;
@@ -73,6 +77,88 @@ public final class UploadedSet {
         });
     }
 
+    /** Lets the writers of partitions recognize that they see the same directory as whoever completes the set. */
+    public void writeMarker() throws IOException {
+        files.put(markerPath(), new byte[0]);
+    }
+
+    /** Fails unless this machine sees the directory in which the marker was written. */
+    public void requireShared() throws IOException {
+        if (!isBegun()) {
+            throw notShared(
+                    "this server does not see the file " + MARKER_NAME + " that the meta leader writes there", null);
+        }
+    }
+
+    /** In this order: the marker is deleted after the description is written. */
+    private boolean isBegun() throws IOException {
+        return exists(markerPath()) || exists(location.infoPath());
+    }
+
+    private IOException notShared(String evidence, @Nullable Throwable cause) {
+        return new IOException(
+                source.store().describe(location.root()) + " is not shared by all servers: " + evidence
+                        + ". Mount the same directory at this path on every meta server and replica server, or use S3 or HDFS",
+                cause);
+    }
+
+    private String markerPath() {
+        return location.directory() + "/" + MARKER_NAME;
+    }
+
+    /** Asks for the file itself: a network file system may answer a listing from its cache. */
+    private boolean exists(String path) throws IOException {
+        try {
+            return patience.call(() -> source.store().size(path)) >= 0;
+        } catch (BlockStoreException e) {
+            if (e.kind() == BlockStoreException.Kind.NOT_FOUND) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Deletes the marker, and the directories of the set if nothing else is in them. */
+    public void deleteMarker() throws IOException {
+        if (exists(markerPath())) {
+            files.delete(markerPath());
+            deleteEmptyDirectories();
+        }
+    }
+
+    /** For a writer that was stopped: deletes the empty directories that it may have created after the set was deleted. */
+    public void deleteDirectoriesIfGivenUp(int partition) throws IOException {
+        if (!isBegun()) {
+            deleteIfEmpty(location.partitionPath(partition));
+            deleteEmptyDirectories();
+        }
+    }
+
+    private void deleteEmptyDirectories() throws IOException {
+        deleteIfEmpty(location.directory());
+        deleteIfEmpty(location.directory().substring(0, location.directory().lastIndexOf('/')));
+    }
+
+    private void deleteIfEmpty(String directory) throws IOException {
+        if (patience.call(() -> source.store().list(directory)).isEmpty()) {
+            directories.deleteQuietly(directory);
+        }
+    }
+
+    private List<Manifest> readWritten(List<String> digests) throws IOException {
+        try {
+            return readAll(digests);
+        } catch (BlockStoreException e) {
+            if (e.kind() == BlockStoreException.Kind.NOT_FOUND) {
+                throw notShared(
+                        "unless it was deleted, the meta leader does not see a file that a replica server has written ("
+                                + e.getMessage() + ")",
+                        e);
+            }
+            throw e;
+        }
+    }
+
     /**
      * Makes the partitions a set, unless somebody has done so already; returns the manifests that it has.
      *
@@ -86,7 +172,7 @@ public final class UploadedSet {
     /** The same for a checkpoint that goes on from that one. */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests, long parentEpoch) throws IOException {
         if (!isThere()) {
-            List<Manifest> manifests = readAll(digests);
+            List<Manifest> manifests = readWritten(digests);
             ParallelFiles.forEach(
                     IntStream.range(0, manifests.size()).boxed().toList(),
                     i -> files.put(location.manifestPath(i), manifests.get(i).toJson()));
@@ -106,6 +192,7 @@ public final class UploadedSet {
         }
         List<Manifest> there = readAll(read(source::readInfo).manifestDigests());
         requireFiles(there);
+        files.deleteQuietly(markerPath());
         return there;
     }
 
@@ -154,6 +241,7 @@ public final class UploadedSet {
 
     /** Deletes what others wrote for the same partitions. The set must be complete. */
     public void deleteNeedless() throws IOException {
+        files.deleteQuietly(markerPath());
         List<String> digests = read(source::readInfo).manifestDigests();
         List<Manifest> manifests = readAll(digests);
         ParallelFiles.forEach(IntStream.range(0, digests.size()).boxed().toList(), i -> {
@@ -173,6 +261,7 @@ public final class UploadedSet {
             return;
         }
         files.delete(location.infoPath());
+        files.delete(markerPath());
         List<Integer> partitions = patience.call(() -> source.store().list(location.directory())).stream()
                 .filter(name -> name.matches("0|[1-9][0-9]{0,8}"))
                 .map(Integer::valueOf)

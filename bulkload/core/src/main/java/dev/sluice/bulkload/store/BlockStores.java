@@ -106,6 +106,13 @@ public final class BlockStores implements AutoCloseable {
         return service == null ? OptionalLong.empty() : PatientStore.retryMs(service);
     }
 
+    /** True if the store of that name is reached over the network, and is not a directory of this machine. Opens nothing. */
+    public boolean isRemote(String name) {
+        BlockService service = services.get(name);
+        BlockStoreType type = service == null ? null : types.get(service.type());
+        return type != null && !type.scheme().equals("file");
+    }
+
     /** A place that a person named by a URI or an absolute path, in the words of a start request. */
     public record Place(String provider, String path) {}
 

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -16,6 +17,8 @@ import java.util.regex.Pattern;
  */
 public record CheckpointDirectory(BlockStore store, String path) {
     private static final Pattern EPOCH = Pattern.compile("[1-9][0-9]{0,17}");
+
+    private static final Pattern EPOCH_PATH = Pattern.compile("(.*)/(" + EPOCH + ")");
 
     /** Where a checkpoint lies or will lie. */
     public static FileSetLocation location(String path, long epoch, String app) {
@@ -71,8 +74,33 @@ public record CheckpointDirectory(BlockStore store, String path) {
     }
 
     /**
-     * The checkpoint that is meant. Fails with ERR_OBJECT_NOT_FOUND, and says which there are, if there is none; also if the
-     * directory is itself a file set, that one is meant.
+     * The checkpoints that a path names.
+     *
+     * @param epoch 0 for all
+     * @param app empty for all
+     */
+    public record Selection(CheckpointDirectory directory, long epoch, String app) {}
+
+    /** Resolves a path that ends in {@code /<epoch>} or {@code /<epoch>/<app>} of a complete checkpoint; any other names all in it. */
+    public Selection select() throws BlockStoreException {
+        boolean isSet = store.list(path).contains(FileSetLocation.INFO_NAME);
+        int slash = path.lastIndexOf('/');
+        Matcher matcher = EPOCH_PATH.matcher(isSet ? path.substring(0, Math.max(0, slash)) : path);
+        if (matcher.matches()) {
+            CheckpointDirectory parent =
+                    new CheckpointDirectory(store, matcher.group(1).isEmpty() ? "/" : matcher.group(1));
+            long epoch = Long.parseLong(matcher.group(2));
+            // A directory of checkpoints may have a number as its name, too.
+            if (isSet || parent.at(epoch).stream().anyMatch(Entry::isComplete)) {
+                return new Selection(parent, epoch, isSet ? path.substring(slash + 1) : "");
+            }
+        }
+        return new Selection(this, 0, "");
+    }
+
+    /**
+     * The checkpoint that is meant. Fails with ERR_OBJECT_NOT_FOUND, and says which there are, if there is none; the path may
+     * also be that of an epoch, or of a single file set.
      *
      * @param epoch 0 for the newest
      * @param app empty for the only one that has checkpoints here
@@ -81,7 +109,22 @@ public record CheckpointDirectory(BlockStore store, String path) {
         if (epoch == 0 && store.list(path).contains(FileSetLocation.INFO_NAME)) {
             return FileSetLocation.ofDirectory(path);
         }
-        List<Entry> all = list();
+        Selection named = select();
+        if (named.epoch() != 0 && epoch != 0 && epoch != named.epoch()) {
+            throw refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    "is checkpoint " + named.epoch() + ", but epoch " + epoch
+                            + " was requested: omit the epoch, or name "
+                            + store.describe(named.directory().path()));
+        }
+        if (!named.app().isEmpty()) {
+            return FileSetLocation.ofDirectory(path);
+        }
+        List<Entry> all = named.epoch() == 0
+                ? list()
+                : named.directory().at(named.epoch()).stream()
+                        .filter(Entry::isComplete)
+                        .toList();
         List<Entry> found = all.stream()
                 .filter(entry -> epoch == 0 || entry.epoch() == epoch)
                 .filter(entry -> app.isEmpty() || entry.location().app().equals(app))

@@ -13,6 +13,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -189,9 +190,28 @@ public final class LocalBlockStore implements BlockStore {
     public void delete(String path) throws BlockStoreException {
         Path file = resolve(path);
         try {
+            if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
+                deleteTemporaryFiles(file);
+            }
             Files.deleteIfExists(file);
         } catch (IOException e) {
             throw failure(path, e);
+        }
+    }
+
+    /** A directory that is listed as empty may hold the temporary files of writers that were killed. */
+    private static void deleteTemporaryFiles(Path directory) throws IOException {
+        List<Path> children;
+        try (Stream<Path> listed = Files.list(directory)) {
+            children = listed.toList();
+        } catch (NoSuchFileException e) {
+            return; // another server has deleted the directory
+        }
+        if (children.stream()
+                .allMatch(child -> String.valueOf(child.getFileName()).startsWith(TEMPORARY_PREFIX))) {
+            for (Path child : children) {
+                Files.deleteIfExists(child);
+            }
         }
     }
 

@@ -1,4 +1,4 @@
-package dev.sluice.meta.checkpoint;
+package dev.sluice.meta.checkpoint.lifecycle;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.RateMeter;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Which member writes each partition for a checkpoint, and how far it is. Decides and does nothing; nothing of it is recorded: a new
  * leader chooses the same ones, and hears from those that had to take over.
  */
-final class Writers {
+public final class Writers {
     /** So often a partition is tried, each time by the next member, before the save fails. */
     static final int FAILURES_MAX = 4;
 
@@ -41,7 +41,7 @@ final class Writers {
     }
 
     /** One partition. */
-    final class Partition {
+    public final class Partition {
         private int attempt = 1;
         private int failures;
         private @Nullable HostPort writer;
@@ -58,55 +58,55 @@ final class Writers {
                     && (last == null || last.getPhase() == SavePhase.WRITING);
         }
 
-        int attempt() {
+        public int attempt() {
             return attempt;
         }
 
         /** Who is to write it; null as long as no member lives. */
         @Nullable
-        HostPort writer() {
+        public HostPort writer() {
             return writer;
         }
 
         /** What the writer said last. */
         @Nullable
-        SaveReport last() {
+        public SaveReport last() {
             return last;
         }
 
         /** Of the manifest in the store; empty until all of the partition is there. */
-        String digest() {
+        public String digest() {
             return digest;
         }
 
         /** Why it was tried again. */
-        String failure() {
+        public String failure() {
             return failure;
         }
 
         /** Of keys and values; 0 while nothing is written. */
-        long bytesPerSecond() {
+        public long bytesPerSecond() {
             return last != null && last.getPhase() == SavePhase.WRITING
                     ? (long) speed.perSecond().orElse(0)
                     : 0;
         }
 
         /** Since when it has got no further. */
-        long movedAtMs() {
+        public long movedAtMs() {
             return movedAtMs;
         }
     }
 
-    Partition partition(int index) {
+    public Partition partition(int index) {
         return partitions[index];
     }
 
-    List<Partition> all() {
+    public List<Partition> all() {
         return List.copyOf(Arrays.asList(partitions));
     }
 
     /** Hears a member; true if something may follow from it. */
-    boolean hear(int index, HostPort node, SaveReport report, long nowMs) {
+    public boolean hear(int index, HostPort node, SaveReport report, long nowMs) {
         Partition partition = partitions[index];
         if (report.getEpoch() != epoch || !partition.digest.isEmpty()) {
             return false;
@@ -149,7 +149,7 @@ final class Writers {
     }
 
     /** Of what the writers said last. */
-    long sum(ToLongFunction<SaveReport> figure) {
+    public long sum(ToLongFunction<SaveReport> figure) {
         return Arrays.stream(partitions)
                 .flatMap(partition -> Stream.ofNullable(partition.last))
                 .mapToLong(figure)
@@ -157,12 +157,12 @@ final class Writers {
     }
 
     /** Of keys and values, over the last seconds. */
-    long bytesPerSecond() {
+    public long bytesPerSecond() {
         return isPaused ? 0 : (long) bytes.perSecond().orElse(0);
     }
 
     /** Empty while nothing moves, or not every writer has said how much it has. */
-    OptionalLong secondsLeft() {
+    public OptionalLong secondsLeft() {
         boolean isKnown = Arrays.stream(partitions).allMatch(partition -> partition.last != null);
         return isKnown && !isPaused ? rows.secondsUntil((double) sum(SaveReport::getRowsTotal)) : OptionalLong.empty();
     }

@@ -1,4 +1,4 @@
-package dev.sluice.meta.checkpoint;
+package dev.sluice.meta.checkpoint.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

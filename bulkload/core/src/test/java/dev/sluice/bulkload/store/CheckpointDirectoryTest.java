@@ -1,0 +1,47 @@
+package dev.sluice.bulkload.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class CheckpointDirectoryTest {
+    private final InMemoryBlockStore store = new InMemoryBlockStore()
+            .put("/b/5/users/bulk_load_info", new byte[0])
+            .put("/b/6/users/bulk_load_info", new byte[0])
+            .put("/b/6/orders/bulk_load_info", new byte[0])
+            .put("/b/7/users/0/a.sst", new byte[0])
+            .put("/2024/8/users/bulk_load_info", new byte[0]);
+
+    @ParameterizedTest
+    @CsvSource({
+        "/b,         0, users,  /b/6/users",
+        "/b,         5, '',     /b/5/users",
+        "/b/5,       0, '',     /b/5/users",
+        "/b/5,       5, users,  /b/5/users",
+        "/b/6,       0, orders, /b/6/orders",
+        "/b/5/users, 0, '',     /b/5/users",
+        "/b/5/users, 5, '',     /b/5/users",
+        "/2024,      0, '',     /2024/8/users",
+    })
+    void aPathNamesADirectoryAnEpochOrOneCheckpoint(String path, long epoch, String app, String found)
+            throws Exception {
+        assertThat(new CheckpointDirectory(store, path).find(epoch, app).directory())
+                .isEqualTo(found);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/b/5,       6, '',     but epoch 6 was requested",
+        "/b/5/users, 6, '',     but epoch 6 was requested",
+        "/b/5,       0, orders, no checkpoint of app",
+        "/b/6,       0, '',     say which app is meant",
+        "/b/7,       0, '',     none that is complete",
+    })
+    void aPathThatDoesNotFitIsRefused(String path, long epoch, String app, String reason) {
+        assertThatThrownBy(() -> new CheckpointDirectory(store, path).find(epoch, app))
+                .hasMessageContaining(reason);
+    }
+}

@@ -1,0 +1,84 @@
+package dev.sluice.integration.simulation;
+
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.common.HostPort;
+import dev.sluice.replica.checkpoint.NodeCheckpoints;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The stores into which the simulated servers write checkpoints, and their faults. */
+final class CheckpointStores {
+    /** A store that is a different directory on each replica server, and on the meta servers. */
+    static final String UNSHARED = "unshared";
+
+    private static final long HANG_MS_MAX = 3_600_000;
+
+    private final World world;
+    private final FileSets fileSets;
+    private final Map<String, InMemoryBlockStore> unshared = new TreeMap<>();
+    private final Set<String> hangingApps = new HashSet<>();
+    private int hangingWriters;
+
+    CheckpointStores(World world, FileSets fileSets) {
+        this.world = world;
+        this.fileSets = fileSets;
+        fileSets.stores().with(UNSHARED, unsharedOf("the meta servers"));
+    }
+
+    private InMemoryBlockStore unsharedOf(String owner) {
+        return unshared.computeIfAbsent(owner, key -> new InMemoryBlockStore());
+    }
+
+    /** By owner. */
+    Map<String, InMemoryBlockStore> unshared() {
+        return unshared;
+    }
+
+    BlockStores of(HostPort node) {
+        try {
+            return new BlockStores(List.of())
+                    .with(FileSets.STORE, fileSets.stores().require(FileSets.STORE))
+                    .with(UNSHARED, unsharedOf(node.toString()));
+        } catch (SourceException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** From now on the writers of that app block. While one does, only scheduled tasks run, so one of those must end the fault. */
+    void hang(String app) {
+        hangingApps.add(app);
+    }
+
+    void recover() {
+        hangingApps.clear();
+    }
+
+    int hangingWriters() {
+        return hangingWriters;
+    }
+
+    NodeCheckpoints.Sinks sinks(Machine machine, SimulatedProcess process) {
+        return (store, location, parent, index, directory, stop) -> {
+            if (hangingApps.contains(location.app())) {
+                awaitRecovery();
+            }
+            return fileSets.sink((InMemoryBlockStore) store, location, parent, index, machine + "-" + process.wallMs());
+        };
+    }
+
+    private void awaitRecovery() {
+        hangingWriters++;
+        try {
+            world.await(hangingApps::isEmpty, HANG_MS_MAX);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        } finally {
+            hangingWriters--;
+        }
+    }
+}

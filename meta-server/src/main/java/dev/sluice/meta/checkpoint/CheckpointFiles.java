@@ -1,0 +1,119 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.checkpoint.UploadedSet;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.meta.checkpoint.lifecycle.RunEffect.Scope;
+import dev.sluice.meta.checkpoint.lifecycle.RunEvent;
+import dev.sluice.meta.load.StoreExecutors;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaState;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a meta server does in the store for a checkpoint, on the threads of its app. Results are reported on those threads. */
+final class CheckpointFiles implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointFiles.class);
+
+    private final BlockStores stores;
+    private final StoreExecutors threads;
+    private final StopSignal closing = new StopSignal();
+
+    CheckpointFiles(BlockStores stores, StoreExecutors threads) {
+        this.stores = stores;
+        this.threads = threads;
+    }
+
+    private interface Work {
+        RunEvent run() throws IOException, SourceException;
+    }
+
+    void writeMarker(CheckpointRun run, StopSignal stop, Consumer<RunEvent> result) {
+        Work work = () -> {
+            set(run, "", stop).writeMarker();
+            return new RunEvent.MarkerWritten();
+        };
+        execute(run, work, RunEvent.MarkerFailed::new, result);
+    }
+
+    void describe(
+            MetaState state, CheckpointRun run, List<String> digests, StopSignal stop, Consumer<RunEvent> result) {
+        App app = state.requireApp(run.appId());
+        BulkLoadInfo info = new BulkLoadInfo(BulkLoadInfo.UNBOUND, run.appName(), app.partitionCount())
+                .withSavedApp(new SavedApp(run.epoch(), app.maxReplicaCount(), app.envs()));
+        long parentEpoch = CheckpointParents.checkpointOf(state, run);
+        String clusterId = state.clusterId();
+        Work work = () -> {
+            List<Manifest> manifests = set(run, clusterId, stop).complete(info, digests, parentEpoch);
+            return new RunEvent.Described(
+                    manifests.stream()
+                            .mapToLong(manifest -> manifest.rows().orElse(0))
+                            .sum(),
+                    manifests.stream().mapToLong(Manifest::totalBytes).sum());
+        };
+        execute(run, work, RunEvent.DescribeFailed::new, result);
+    }
+
+    private void execute(CheckpointRun run, Work work, Function<String, RunEvent> failure, Consumer<RunEvent> result) {
+        threadsOf(run).execute(() -> {
+            try {
+                result.accept(work.run());
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn("app {}: checkpoint {} failed in the store", run.appId(), run.epoch(), e);
+                result.accept(failure.apply(String.valueOf(e.getMessage())));
+            } catch (Error e) {
+                result.accept(failure.apply(e.toString()));
+                throw e;
+            }
+        });
+    }
+
+    void cleanUp(CheckpointRun run, String clusterId, Scope scope) {
+        threadsOf(run).execute(() -> {
+            try {
+                UploadedSet set = set(run, clusterId, closing);
+                switch (scope) {
+                    case ALL -> set.delete();
+                    case UNUSED -> set.deleteNeedless();
+                    case BY_DESCRIPTION -> set.tidy();
+                    case MARKER -> set.deleteMarker();
+                }
+            } catch (IOException | SourceException | RuntimeException e) {
+                LOG.warn(
+                        "app {}: unused files of checkpoint {} could not all be deleted: {}",
+                        run.appId(),
+                        run.epoch(),
+                        e.getMessage());
+            }
+        });
+    }
+
+    private Executor threadsOf(CheckpointRun run) {
+        return threads.of(run.provider(), StoreExecutors.owner(run.root(), run.appName()));
+    }
+
+    private UploadedSet set(CheckpointRun run, String clusterId, StopSignal stop) throws SourceException {
+        BlockStore store = stores.require(run.provider());
+        FileSetLocation location = CheckpointDirectory.location(run.root(), run.epoch(), run.appName());
+        return new UploadedSet(store, location, new Patience(store, stop), clusterId);
+    }
+
+    @Override
+    public void close() {
+        closing.stop();
+    }
+}

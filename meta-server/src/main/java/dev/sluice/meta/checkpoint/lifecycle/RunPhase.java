@@ -1,0 +1,162 @@
+package dev.sluice.meta.checkpoint.lifecycle;
+
+import dev.sluice.meta.checkpoint.lifecycle.RunEffect.Scope;
+import dev.sluice.meta.state.CheckpointOutcome;
+import java.util.Optional;
+
+/**
+ * Where a checkpoint stands on the leader that drives it. Phases are not journaled: a new leader starts in {@link Preparing}, and hears
+ * from the members what they have written. A pause is journaled, and holds back the members in any phase.
+ */
+public sealed interface RunPhase {
+    /** Before the record of the end is proposed again. */
+    long RETRY_MS = 1_000;
+
+    /** By then every reachable member has heard that the checkpoint has ended, and has written its last file. */
+    long LAST_FILES_MS = 5_000;
+
+    /** The transition for an event. Events that mean nothing in a phase leave it unchanged. */
+    RunStep on(RunEvent event);
+
+    /** The leader writes the marker, by which members recognize that they see the same directory. No member starts yet. */
+    record Preparing() implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            if (event instanceof RunEvent.MarkerWritten) {
+                return RunStep.to(new Writing(""), new RunEffect.TellAll());
+            }
+            if (event instanceof RunEvent.MarkerFailed failed) {
+                // An earlier leader's marker may be there. If not, each member fails before it writes anything.
+                return RunStep.to(new Writing(failed.reason()), new RunEffect.TellAll());
+            }
+            return event instanceof RunEvent.TimedOut late ? timedOut(late) : whileCancelable(this, event);
+        }
+    }
+
+    /**
+     * Members write the partitions.
+     *
+     * @param markerFailure why the leader could not write the marker; empty if it could
+     */
+    record Writing(String markerFailure) implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            if (event instanceof RunEvent.AllWritten written) {
+                return RunStep.to(new Completing(), new RunEffect.Describe(written.digests()));
+            }
+            if (event instanceof RunEvent.PartitionFailed failed && !markerFailure.isEmpty()) {
+                return fail("the meta leader cannot write to the directory: " + markerFailure + "; as a result, "
+                        + failed.reason());
+            }
+            return whileCancelable(this, event);
+        }
+    }
+
+    /** The leader checks the partitions and writes the description. */
+    record Completing() implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            if (event instanceof RunEvent.Described described) {
+                return end(new Ending("", described.rows(), described.bytes()));
+            }
+            if (event instanceof RunEvent.DescribeFailed failed) {
+                return fail("it could not be completed: " + failed.reason());
+            }
+            if (event instanceof RunEvent.TimedOut late) {
+                return timedOut(late);
+            }
+            return isRequest(event)
+                    ? RunStep.to(this, new RunEffect.Refuse("all partitions are written, it ends within moments"))
+                    : untilEnded(this, event);
+        }
+    }
+
+    /**
+     * The result is decided, and on its way into the journal.
+     *
+     * @param failure empty if the checkpoint is complete
+     */
+    record Ending(String failure, long rows, long bytes) implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            if (event instanceof RunEvent.EndRefused) {
+                return RunStep.to(this, new RunEffect.RecordEnd(this, RETRY_MS));
+            }
+            return isRequest(event)
+                    ? RunStep.to(this, new RunEffect.Refuse("its result is decided, it ends within moments"))
+                    : untilEnded(this, event);
+        }
+    }
+
+    /** The end is journaled. An empty outcome is not known any more. */
+    record Ended(Optional<CheckpointOutcome> outcome) implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            // A store that hung may have written the leader's files after the cleanup.
+            boolean hasWritten = event instanceof RunEvent.MarkerWritten
+                    || event instanceof RunEvent.Described
+                    || event instanceof RunEvent.DescribeFailed;
+            if (hasWritten) {
+                return RunStep.to(this, new RunEffect.CleanUp(scope(), 0));
+            }
+            return isRequest(event) ? RunStep.to(this, new RunEffect.Refuse("it has ended")) : RunStep.to(this);
+        }
+
+        private Scope scope() {
+            return outcome.map(known -> known == CheckpointOutcome.COMPLETE ? Scope.UNUSED : Scope.ALL)
+                    .orElse(Scope.BY_DESCRIPTION);
+        }
+    }
+
+    /** Another leader continues the checkpoint. */
+    record Abandoned() implements RunPhase {
+        @Override
+        public RunStep on(RunEvent event) {
+            return isRequest(event)
+                    ? RunStep.to(this, new RunEffect.Refuse("this server does not lead"))
+                    : RunStep.to(this);
+        }
+    }
+
+    private static boolean isRequest(RunEvent event) {
+        return event instanceof RunEvent.PauseRequested || event instanceof RunEvent.CancelRequested;
+    }
+
+    private static RunStep whileCancelable(RunPhase phase, RunEvent event) {
+        if (event instanceof RunEvent.PartitionFailed failed) {
+            return fail(failed.reason());
+        }
+        if (event instanceof RunEvent.AppDropped) {
+            return fail("the app was dropped");
+        }
+        return isRequest(event) ? RunStep.to(phase, new RunEffect.Accept()) : untilEnded(phase, event);
+    }
+
+    private static RunStep untilEnded(RunPhase phase, RunEvent event) {
+        if (event instanceof RunEvent.EndRecorded recorded) {
+            Ended ended = new Ended(recorded.outcome());
+            return RunStep.to(
+                    ended,
+                    new RunEffect.StopStoreWork(),
+                    new RunEffect.TellAll(),
+                    new RunEffect.CleanUp(ended.scope(), 0),
+                    new RunEffect.CleanUp(ended.scope(), LAST_FILES_MS));
+        }
+        return event instanceof RunEvent.LeadershipLost
+                ? RunStep.to(new Abandoned(), new RunEffect.StopStoreWork())
+                : RunStep.to(phase);
+    }
+
+    private static RunStep timedOut(RunEvent.TimedOut late) {
+        return fail("the store did not answer the meta leader for " + late.afterMs() / 60_000
+                + " minutes: check the mount or the connection on the meta servers");
+    }
+
+    private static RunStep fail(String reason) {
+        return end(new Ending(reason, 0, 0));
+    }
+
+    private static RunStep end(Ending ending) {
+        return RunStep.to(ending, new RunEffect.RecordEnd(ending, 0));
+    }
+}

@@ -1,0 +1,20 @@
+package dev.sluice.meta.state;
+
+import dev.sluice.common.data.RestoreEnvs;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+
+/** What the meta state says about apps that are restored from checkpoints. */
+public final class Restores {
+    private Restores() {}
+
+    /** True if the app refuses all clients because its restore has failed or was canceled. */
+    public static boolean hasFailed(MetaState state, App app) {
+        return app.isAvailable()
+                && RestoreEnvs.isUnderWay(app.envs())
+                && state.loads()
+                        .find(app.id())
+                        .map(load -> load.phase().status())
+                        .map(status -> status == BulkLoadStatus.BLS_FAILED || status == BulkLoadStatus.BLS_CANCELED)
+                        .orElse(true);
+    }
+}

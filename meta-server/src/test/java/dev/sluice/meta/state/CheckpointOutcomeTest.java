@@ -1,0 +1,46 @@
+package dev.sluice.meta.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.meta.state.AppRecord.AppCreated;
+import dev.sluice.meta.state.CheckpointRecord.SaveCanceled;
+import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+final class CheckpointOutcomeTest {
+    private static final CheckpointRun RUN = CheckpointRun.begun(1, 7, "store", "/b", "/b/7/users", "users", 7);
+
+    private static MetaState running(int format) {
+        return MetaState.EMPTY.replay(List.of(
+                new FormatRaised(format),
+                new AppCreated(1, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1),
+                new SaveStarted(RUN)));
+    }
+
+    private static void requireCanceled(MetaState state) {
+        CheckpointRun run = state.findSave(1).orElseThrow();
+        assertThat(run.outcome()).contains(CheckpointOutcome.CANCELED);
+        assertThat(run.reason()).isEqualTo("canceled by an operator");
+        assertThat(state.checkpointsOf(1).made()).isEmpty();
+    }
+
+    @Test
+    void formatSixCancelsWithTheRecordOfTheReleases() {
+        CheckpointRecord record = CheckpointRecord.cancel(running(6), RUN, 9);
+
+        assertThat(record).isEqualTo(new SaveEnded(1, 7, 9, "canceled by an operator", 0, 0));
+        requireCanceled(running(6).replay(List.of(record)));
+    }
+
+    @Test
+    void formatSevenCancelsWithoutAMessage() {
+        CheckpointRecord record = CheckpointRecord.cancel(running(7), RUN, 9);
+
+        assertThat(record).isEqualTo(new SaveCanceled(1, 7, 9));
+        requireCanceled(running(7).replay(List.of(record)));
+    }
+}
