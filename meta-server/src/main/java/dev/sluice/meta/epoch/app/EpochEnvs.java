@@ -18,7 +18,7 @@ public final class EpochEnvs {
     public static final String COMMITTED = "committed";
 
     /** Epochs that are kept, each as {@code epoch} or {@code epoch@milliseconds since 1970}, until when. */
-    public static final String KEPT = KeptEpochEnv.NAME;
+    public static final String KEPT = "replica.kept_epochs";
 
     /** Each kept epoch is a full copy of the rows on every member. */
     public static final int KEPT_MAX = 16;
