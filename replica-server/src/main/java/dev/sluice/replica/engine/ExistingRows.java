@@ -29,6 +29,7 @@ final class ExistingRows implements AutoCloseable {
     private final Snapshot snapshot;
     private final boolean ownsSnapshot;
     private BoundedIterator rows;
+    private int reopenings;
 
     /**
      * What a generation holds for a key.
@@ -87,6 +88,11 @@ final class ExistingRows implements AutoCloseable {
         return iterator.key();
     }
 
+    /** How often a long key has replaced the iterator. A newer iterator also skips the entries of newer memtables. */
+    int reopenings() {
+        return reopenings;
+    }
+
     /** The number of deleted keys that all iterators of this thread have skipped so far. */
     long skippedTombstones() {
         return counters.getInternalDeleteSkippedCount();
@@ -96,6 +102,7 @@ final class ExistingRows implements AutoCloseable {
         if (end.length >= rows.boundBytes.capacity()) {
             rows.close();
             rows = new BoundedIterator(2 * end.length);
+            reopenings++;
         }
         // RocksDB's bound is exclusive. With a zero byte appended, it is the smallest key after the end.
         rows.boundBytes.clear().put(end).put((byte) 0);

@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.function.Supplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -28,9 +30,13 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
     private final ExistingRows existing;
     private final RocksIterator rows;
     private final ReadOptions probeOptions;
-    private final RocksIterator probe;
+    private final Supplier<RocksIterator> newProbe;
+    private RocksIterator probe;
 
-    /** Deleted keys before the current row, at most two. The first is the cursor's position. */
+    /** {@link ExistingRows#reopenings} when the probe was opened. */
+    private int probeVersion;
+
+    /** The next few deleted keys before the current row. The first is the cursor's position. */
     private final Deque<byte[]> found = new ArrayDeque<>();
 
     /** How many more deleted keys precede the current row. */
@@ -52,7 +58,8 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
                 .setSnapshot(options.snapshot())
                 .setFillCache(false)
                 .setMaxSkippableInternalKeys(1);
-        probe = db.newIterator(family, probeOptions);
+        newProbe = () -> db.newIterator(family, probeOptions);
+        probe = newProbe.get();
     }
 
     @Override
@@ -116,16 +123,38 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
         boolean isLastSearch = !hasProbeHitItsLimit();
         byte[] stop = probe.key();
         int order = Arrays.compareUnsigned(searchFrom, stop);
-        if (order < 0) {
-            byte[] skipped = existing.findStop(searchFrom, stop);
-            addIfDeleted(skipped);
+        require(order <= 0 && (!rows.isValid() || Arrays.compareUnsigned(stop, rows.key()) <= 0));
+        // Clients may have written further keys since the probe passed, so go back until the start is reached.
+        Deque<byte[]> keys = new ArrayDeque<>(List.of(stop));
+        while (!Arrays.equals(keys.element(), searchFrom)) {
+            byte[] previous = existing.findStop(searchFrom, keys.element());
+            if (probeVersion != existing.reopenings()) {
+                reopenProbe();
+                return;
+            }
+            require(Arrays.compareUnsigned(searchFrom, previous) <= 0
+                    && Arrays.compareUnsigned(previous, keys.element()) < 0);
+            keys.push(previous);
         }
-        addIfDeleted(stop);
-        if (order > 0 || missing < 0 || (isLastSearch && missing > 0)) {
+        for (byte[] key : keys) {
+            addIfDeleted(key);
+        }
+        require(missing == 0 || (missing > 0 && !isLastSearch));
+        searchFrom = successor(stop);
+    }
+
+    /** Going back is quadratic in the keys that only the lookups see, so the probe must be at least as new as their iterator. */
+    private void reopenProbe() {
+        probe.close();
+        probe = newProbe.get();
+        probeVersion = existing.reopenings();
+    }
+
+    private void require(boolean isConsistent) {
+        if (!isConsistent) {
             throw new EngineException(directory + ": the deleted keys cannot be listed: this version of RocksDB does"
                     + " not report the key at which an iterator stopped");
         }
-        searchFrom = successor(stop);
     }
 
     /** False if the probe has reached a row or the end. */
