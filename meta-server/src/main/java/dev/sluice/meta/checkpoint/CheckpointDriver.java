@@ -29,6 +29,7 @@ import dev.sluice.wire.internal.SaveOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private static final long STANDSTILL_MS = 600_000;
 
     private static final long LOOK_MS = 60_000;
+    private static final int MARKER_SINCE_FORMAT = 7;
 
     private final MetaLeader leader;
     private final EventLoop loop;
@@ -54,8 +56,11 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     /** 0: this server does not lead. */
     private long leadingTerm;
 
-    /** @param stop ends this leader's work in the store */
-    private record Running(ActiveCheckpoint checkpoint, StopSignal stop) {}
+    /**
+     * @param stop ends this leader's work in the store
+     * @param hasMarker false in a cluster that an older leader may take over, which would not delete the marker
+     */
+    private record Running(ActiveCheckpoint checkpoint, StopSignal stop, boolean hasMarker) {}
 
     /** A driver of the checkpoints of the group that this server leads. */
     public CheckpointDriver(
@@ -79,8 +84,10 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                 .map(active -> {
                     CheckpointRun run = active.run();
                     int attempt = active.writers().partition(index).attempt();
-                    SaveOrder order = new SaveOrder(run.epoch(), run.provider(), run.root(), run.appName(), attempt)
-                            .setMarked(active.mayMembersStart());
+                    SaveOrder order = new SaveOrder(run.epoch(), run.provider(), run.root(), run.appName(), attempt);
+                    if (Objects.requireNonNull(running.get(gpid.appId())).hasMarker) {
+                        order.setMarked(active.mayMembersStart());
+                    }
                     CheckpointParents.addTo(order, leader.state(), run, index);
                     return run.isPaused() ? order.setPaused(true) : order;
                 });
@@ -174,7 +181,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                         state.requireApp(run.appId()).partitionCount(),
                         STANDSTILL_MS + stores.retryMs(run.provider()).orElse(0),
                         loop.nowMs());
-                Running begun = new Running(checkpoint, new StopSignal());
+                Running begun = new Running(checkpoint, new StopSignal(), state.format() >= MARKER_SINCE_FORMAT);
                 running.put(run.appId(), begun);
                 checkpoint.begin().forEach(effect -> perform(begun, effect));
                 follow(state, begun);
@@ -207,7 +214,11 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
         MetaState state = leader.state();
         CheckpointRun run = known.checkpoint.run();
         if (effect instanceof RunEffect.WriteMarker) {
-            files.writeMarker(run, known.stop, event -> post(known, event));
+            if (known.hasMarker) {
+                files.writeMarker(run, known.stop, event -> post(known, event));
+            } else {
+                post(known, new RunEvent.MarkerWritten());
+            }
         } else if (effect instanceof RunEffect.TellAll) {
             nodes.tell(state.partitionsOf(run.appId()).stream()
                     .map(Partition::gpid)

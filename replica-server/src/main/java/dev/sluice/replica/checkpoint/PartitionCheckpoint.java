@@ -96,6 +96,9 @@ public final class PartitionCheckpoint {
             begin(wanted, engine);
         } else if (attempt != null && attempt.report().getPhase() == SavePhase.WAITING) {
             node.slots().review();
+            if (attempt.failIfBlocked()) {
+                tell();
+            }
         } else if (attempt != null
                 && attempt.report().getPhase() == SavePhase.WRITING
                 && loop.nowMs() - reportedMs >= REPORT_MS) {

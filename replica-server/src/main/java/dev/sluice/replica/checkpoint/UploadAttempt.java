@@ -42,6 +42,9 @@ final class UploadAttempt {
     /** Only deletion marks, which expire in the first second of 2016, have expired by then. */
     private static final long LONG_AGO_MS = (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 1) * 1000;
 
+    /** Beyond the time for which a store is retried. */
+    static final long HUNG_MS = 600_000;
+
     private final Gpid gpid;
     private final SaveOrder order;
     private final EngineSnapshot rows;
@@ -118,6 +121,20 @@ final class UploadAttempt {
         report = says(SavePhase.WRITING, rowsDone, bytesDone);
     }
 
+    /** Fails an attempt that waits behind hung uploads of its own app, because it would wait for ever. Returns true if it did. */
+    boolean failIfBlocked() {
+        long forMs = HUNG_MS + node.stores().retryMs(order.getProviderName()).orElse(0);
+        if (!node.slots().isBlocked(gpid.appId(), forMs) || !hasSnapshot.compareAndSet(true, false)) {
+            return false;
+        }
+        rows.close();
+        releaseSlot();
+        report = says(SavePhase.FAILED, 0, 0)
+                .setMessage("earlier uploads of this app have hung in a store for " + forMs / 60_000
+                        + " minutes and hold its slots: repair that mount or connection, or restart this server");
+        return true;
+    }
+
     /** How far it is. */
     SaveReport report() {
         return report;
@@ -175,6 +192,7 @@ final class UploadAttempt {
             report = says(SavePhase.FAILED, 0, 0).setMessage(e.toString());
             throw e;
         } finally {
+            runBy(null);
             deleteDirectoriesIfGivenUp();
             releaseSlot();
             onEnd.run();

@@ -52,6 +52,7 @@ final class PartitionCheckpointTest {
     private long prepared = 100;
     private final List<Long> timetags = new ArrayList<>();
     private final AgreedClock clock = new AgreedClock(time);
+    private final TransferSlots slots = new TransferSlots(1, TransferThrottle.unlimited(time), time);
     private final PartitionCheckpoint save = new PartitionCheckpoint(
             new Gpid(1, 0),
             time,
@@ -60,7 +61,7 @@ final class PartitionCheckpointTest {
                     new BlockStores(List.of()).with("store", new InMemoryBlockStore()),
                     TransferThrottle.unlimited(time),
                     time,
-                    new TransferSlots(1, TransferThrottle.unlimited(time), time),
+                    slots,
                     waiting::add,
                     new Sinks()),
             clock,
@@ -311,5 +312,23 @@ final class PartitionCheckpointTest {
         }
         assertThat(written).isEmpty();
         assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+    }
+
+    @Test
+    void anAttemptThatWaitsBehindHungUploadsOfItsAppFails() {
+        slots.acquire(1, "1.1", 0, () -> {});
+        save.onOrder(order(7, 1), 0);
+        tick();
+        time.advance(UploadAttempt.HUNG_MS - 1);
+        tick();
+        assertThat(Objects.requireNonNull(save.report()).getPhase()).isEqualTo(SavePhase.WAITING);
+
+        time.advance(UploadAttempt.HUNG_MS);
+        tick();
+
+        SaveReport report = Objects.requireNonNull(save.report());
+        assertThat(report.getPhase()).isEqualTo(SavePhase.FAILED);
+        assertThat(report.getMessage()).contains("earlier uploads of this app have hung");
+        assertThat(slots.waiting()).isEmpty();
     }
 }

@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -17,7 +16,7 @@ import java.util.stream.Stream;
  * whoever waits longest, so that nobody starves behind loads that others keep starting.
  *
  * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so
- * one app never blocks another. An app with a stalled holder borrows no slot, so no app holds more than the limit.
+ * one app never blocks another. No app holds more than the limit.
  *
  * <p>Safe for use by any thread. The callbacks run in the thread that made a slot free, outside of any lock; they must
  * be short, and usually only hand a task to an event loop.
@@ -102,6 +101,18 @@ public final class TransferSlots {
                 .count();
     }
 
+    /** True if the app holds all the slots that it may, and none of its holders has made progress for that long. */
+    public synchronized boolean isBlocked(int appId, long forMs) {
+        long beforeMs = clock.nowMs() - forMs;
+        return limit > 0
+                && heldBy(appId).count() >= limit
+                && heldBy(appId).allMatch(ticket -> ticket.progressAtMs <= beforeMs);
+    }
+
+    private Stream<Ticket> heldBy(int appId) {
+        return held.stream().filter(ticket -> ticket.appId == appId);
+    }
+
     /** Lends the slots of holders that have stalled by now. Whoever waits calls this periodically. */
     public void review() {
         synchronized (this) {
@@ -130,10 +141,8 @@ public final class TransferSlots {
             List<Ticket> stalled = findStalled();
             int heldMax = limit == 0 ? 0 : limit + Math.min(stalled.size(), LENT_MAX);
             if (held.size() < heldMax) {
-                Set<Integer> stalledApps =
-                        stalled.stream().map(ticket -> ticket.appId).collect(Collectors.toSet());
                 for (Ticket ticket : order()) {
-                    if (held.size() < (stalledApps.contains(ticket.appId) ? limit : heldMax)) {
+                    if (held.size() < heldMax && heldBy(ticket.appId).count() < limit) {
                         ticket.state = State.GRANTED;
                         ticket.onProgress();
                         held.add(ticket);

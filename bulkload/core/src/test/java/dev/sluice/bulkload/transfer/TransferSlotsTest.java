@@ -197,6 +197,21 @@ class TransferSlotsTest {
     }
 
     @Test
+    void anAppWithAStalledHolderGetsItsOtherSlotWhileAnotherAppHangsToo() {
+        TransferSlots slots = slots(2);
+        acquireFor(slots, 1, 1);
+        acquireFor(slots, 2, 3);
+        pass(slots, TransferSlots.STALL_MS);
+        assertThat(granted).containsExactly("1.0", "2.0", "2.1");
+        assertThat(slots.isBlocked(2, TransferSlots.STALL_MS)).isFalse();
+
+        pass(slots, TransferSlots.STALL_MS);
+        assertThat(granted).containsExactly("1.0", "2.0", "2.1");
+        assertThat(slots.isBlocked(2, TransferSlots.STALL_MS)).isTrue();
+        assertThat(slots.isBlocked(1, TransferSlots.STALL_MS)).isFalse();
+    }
+
+    @Test
     void aHolderThatWaitsForASlowThrottleIsNotStalled() {
         throttle.setBytesPerSecondMax(1_000);
         TransferSlots slots = slots(1);
