@@ -133,6 +133,8 @@ final class OneboxCommand implements Callable<Integer> {
                         .println("Newer features are refused, because the cluster writes format version " + format);
                 spec.commandLine().getErr().flush();
             });
+        } catch (IllegalStateException e) {
+            throw new IOException(e.getMessage() + "; see the logs in " + layout.directory(), e);
         }
     }
 
