@@ -2,6 +2,7 @@ package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.wire.admin.AppEpochInfo;
 import dev.sluice.wire.admin.KeepEpochRequest;
 import dev.sluice.wire.admin.KeepEpochResponse;
 import dev.sluice.wire.admin.MarkEpochRequest;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Epochs of tables. Each partition ends an epoch at one place of its log; once all have, the epoch is committed, and {@link
@@ -22,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
 public final class Epochs {
     /** The server waits 1.5 seconds for the copies before each answer. */
     private static final int KEEP_REQUESTS_MAX = 4;
+
+    private static final String OLD_LEADER = "the meta leader runs an earlier release, which does not track copies";
 
     private final AdminCalls calls;
 
@@ -68,8 +72,14 @@ public final class Epochs {
                                 app.getIntervalMs(),
                                 Objects.requireNonNullElse(app.getKept(), Map.of()),
                                 Objects.requireNonNullElse(app.getUnreadable(), Map.of()),
-                                Objects.requireNonNullElse(app.getUnstored(), Map.of())))
+                                unstored(app)))
                         .toList());
+    }
+
+    private static Map<Long, String> unstored(AppEpochInfo app) {
+        return app.isSetUnstored() || !app.isSetKept()
+                ? Objects.requireNonNullElse(app.getUnstored(), Map.of())
+                : app.getKept().keySet().stream().collect(Collectors.toMap(epoch -> epoch, epoch -> OLD_LEADER));
     }
 
     /**
@@ -77,11 +87,12 @@ public final class Epochs {
      * #release}. Every member copies the epoch's rows to its disk. This method waits a few seconds for the copies at most; {@link
      * #keepAndAwaitStored} waits for all of them.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if it is none of the last ones, or a partition no longer has it.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if it is none of the last ones, or a partition no longer has it; with {@code
+     * ERR_TRY_AGAIN} if a partition has no live member that is known to have it.
      */
     public CompletableFuture<Void> keep(String table, long epoch, long untilMs) {
         CompletableFuture<Optional<String>> result = new CompletableFuture<>();
-        askUntilStored(table, epoch, untilMs, KEEP_REQUESTS_MAX, result);
+        askUntilStored(table, epoch, untilMs, KEEP_REQUESTS_MAX, 0, result);
         return result.thenApply(obstacle -> null);
     }
 
@@ -92,19 +103,33 @@ public final class Epochs {
      */
     public CompletableFuture<Optional<String>> keepAndAwaitStored(String table, long epoch, long untilMs) {
         CompletableFuture<Optional<String>> result = new CompletableFuture<>();
-        askUntilStored(table, epoch, untilMs, Long.MAX_VALUE, result);
+        askUntilStored(table, epoch, untilMs, Long.MAX_VALUE, 0, result);
         return result;
     }
 
+    /** @param refusals how many replies in a row have said that no member is known to have the epoch */
     private void askUntilStored(
-            String table, long epoch, long untilMs, long requestsLeft, CompletableFuture<Optional<String>> result) {
+            String table,
+            long epoch,
+            long untilMs,
+            long requestsLeft,
+            int refusals,
+            CompletableFuture<Optional<String>> result) {
         WhenDone.run(askToKeep(table, epoch, untilMs), (reply, failure) -> {
             if (reply == null) {
-                result.completeExceptionally(failure);
+                if (failure instanceof ClientException known
+                        && known.error() == ErrorCode.ERR_TRY_AGAIN
+                        && refusals + 1 < KEEP_REQUESTS_MAX) {
+                    askUntilStored(table, epoch, untilMs, requestsLeft, refusals + 1, result);
+                } else {
+                    result.completeExceptionally(failure);
+                }
+            } else if (!reply.isSetStoring()) {
+                result.complete(Optional.of(OLD_LEADER));
             } else if (!reply.isStoring() || requestsLeft == 1) {
                 result.complete(Optional.ofNullable(reply.getHint()).filter(hint -> !hint.isEmpty()));
             } else if (!result.isDone()) {
-                askUntilStored(table, epoch, untilMs, requestsLeft - 1, result);
+                askUntilStored(table, epoch, untilMs, requestsLeft - 1, 0, result);
             }
         });
     }

@@ -158,6 +158,18 @@ final class StoredEpochsTest {
         assertThat(app.epochs().getUnreadable()).isEmpty();
     }
 
+    @Test
+    void keepingAnEpochThatNoLiveMemberHasIsNoSuccess() {
+        EpochScenario app = new EpochScenario(7, 1, Map.of());
+        long epoch = app.mark();
+        app.primary(1).kill();
+
+        KeepEpochResponse reply = app.keep(epoch, FOREVER);
+
+        assertThat(reply.getErr().name()).isEqualTo("ERR_TRY_AGAIN");
+        assertThat(reply.getHint()).contains("may be lost");
+    }
+
     /** The snapshot has to outlast its usual lifetime, also under a new meta leader. */
     @Test
     void aCopyWaitsForDiskSpaceAndSaysSo() {

@@ -80,7 +80,9 @@ public final class KeepEpochHandler {
         long epoch = request.getEpoch();
         long agreedMs = leader.clock().lastAgreedMs();
         if (request.getUntilMs() <= agreedMs) {
-            return release(app, epoch, Recorded.done(ErrorCode.ERR_OK, ""));
+            String hint = request.getUntilMs() > 0 ? "the time until which it was to be kept has passed" : "";
+            return release(
+                    app, epoch, new Recorded(response(ErrorCode.ERR_OK, hint).setStoring(false), 0, false));
         }
         Map<Long, Long> kept = EpochEnvs.kept(app.envs(), agreedMs);
         if (!kept.containsKey(epoch)
@@ -126,6 +128,13 @@ public final class KeepEpochHandler {
         KeptEpochStatus status = keptDriver.status(state, app.id(), epoch);
         if (status.state() == State.LOST) {
             return refuseLost(recorded, app, epoch, status);
+        }
+        // Servers of earlier releases keep snapshots without reporting them.
+        if (!status.isReadable() && loop.nowMs() >= deadlineMs && state.format() >= KeptEpochs.COPIED_SINCE) {
+            return CompletableFuture.completedFuture(response(
+                    ErrorCode.ERR_TRY_AGAIN,
+                    "epoch " + epoch + " of app '" + app.name() + "' is marked as kept, but may be lost: "
+                            + status.message() + ". Start the partition's servers and repeat the command"));
         }
         if (status.state() == State.STORED || loop.nowMs() >= deadlineMs) {
             return CompletableFuture.completedFuture(

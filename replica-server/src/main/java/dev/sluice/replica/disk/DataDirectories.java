@@ -119,6 +119,10 @@ public final class DataDirectories {
         throw new IllegalArgumentException(path + " lies in none of " + usable);
     }
 
+    public OpenFiles openFiles() {
+        return openFiles;
+    }
+
     /**
      * Where a new replica goes: among the disks in order with enough room the one with the fewest replicas of its app, then
      * with the fewest replicas, then with the most free space. Throws with the numbers if there is none.

@@ -1,6 +1,7 @@
 package dev.sluice.replica.disk;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,15 @@ public final class OpenFiles {
         return "this process may have " + limit + " files open (ulimit -n) and has " + now + ": enough for "
                 + replicasMax() + " replicas, and it has " + replicas
                 + "; raise the limit and start it again, or add servers";
+    }
+
+    /** Throws unless an engine beside those of the replicas fits. It leaves twice the reserve, because replicas open more tables later. */
+    public void requireSpareEngine() throws IOException {
+        long now = open.getAsLong();
+        if (now + FILES_BESIDE_TABLES + tables() > limit - 2 * reserve()) {
+            throw new IOException("this process has " + now + " of " + limit
+                    + " allowed files open (ulimit -n): raise the limit and restart the server, or keep fewer epochs");
+        }
     }
 
     @Override

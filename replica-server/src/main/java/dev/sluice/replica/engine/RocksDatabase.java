@@ -3,8 +3,11 @@ package dev.sluice.replica.engine;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.file.NewerFormatException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -149,10 +152,10 @@ final class RocksDatabase implements AutoCloseable {
         Files.createDirectories(directory);
         List<String> names = new ArrayList<>();
         if (Files.exists(directory.resolve("CURRENT"))) {
-            try (Options options = new Options()) {
-                for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
-                    names.add(new String(name, StandardCharsets.UTF_8));
-                }
+            names.addAll(listFamilies(directory));
+            if (names.isEmpty()) {
+                requireReadableMetadata(directory);
+                names.addAll(listFamilies(directory));
             }
             if (names.isEmpty()) {
                 throw new EngineException(
@@ -176,6 +179,26 @@ final class RocksDatabase implements AutoCloseable {
             }
         }
         return names;
+    }
+
+    /** Empty after any failure: RocksJava discards the status. */
+    private static List<String> listFamilies(Path directory) throws RocksDBException {
+        try (Options options = new Options()) {
+            return RocksDB.listColumnFamilies(options, directory.toString()).stream()
+                    .map(name -> new String(name, StandardCharsets.UTF_8))
+                    .toList();
+        }
+    }
+
+    /** Throws on an I/O error or a lack of file descriptors, which must not be taken for corruption. */
+    private static void requireReadableMetadata(Path directory) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "{CURRENT,MANIFEST-*}")) {
+            for (Path file : files) {
+                try (InputStream in = Files.newInputStream(file)) {
+                    in.transferTo(OutputStream.nullOutputStream());
+                }
+            }
+        }
     }
 
     private static boolean holdsTables(Path directory) throws IOException {

@@ -117,6 +117,14 @@ class DataDirectoriesTest {
     }
 
     @Test
+    void copiesOfEpochsLeaveAQuarterOfTheOpenFilesToTheReplicas() throws IOException {
+        new OpenFiles(1_024, () -> 749).requireSpareEngine();
+
+        assertThatThrownBy(new OpenFiles(1_024, () -> 750)::requireSpareEngine)
+                .hasMessageContaining("750 of 1024 allowed files");
+    }
+
+    @Test
     void troubleStaysUntilTheDirectoryCanBeWrittenAgain() throws IOException {
         DataDirectories disks = open();
         faults.failWrites(Path.of("/disk2"));

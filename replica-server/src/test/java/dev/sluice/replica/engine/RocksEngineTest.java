@@ -627,4 +627,16 @@ final class RocksEngineTest extends EngineContract {
             assertThat(engine.findBehindConflict(List.of(beside, one))).isEmpty();
         }
     }
+
+    @Test
+    void anErrorWhileReadingTheMetadataIsNotTakenForCorruption() throws IOException {
+        open().close();
+        Path current = directory("engine").resolve("CURRENT");
+        Files.delete(current);
+        Files.createDirectory(current); // reading it fails with an I/O error
+
+        assertThatThrownBy(this::open)
+                .isInstanceOfSatisfying(
+                        EngineException.class, e -> assertThat(e.kind()).isEqualTo(EngineException.Kind.DISK));
+    }
 }

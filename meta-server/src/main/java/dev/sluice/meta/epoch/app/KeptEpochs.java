@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 /** What the replicas have reported of kept epochs, and what that means for readers. Which epochs are kept is in the app's envs. */
 public final class KeptEpochs {
     /** The format version from which members copy kept epochs from each other, and all of them report. */
-    private static final int COPIED_SINCE = 7;
+    public static final int COPIED_SINCE = 7;
 
     private static final KeptEpochStatus STORED = new KeptEpochStatus(State.STORED, "");
 

@@ -56,6 +56,7 @@ final class CopyEngine {
     /** Starts an empty copy, if that many bytes fit on the disk without stopping the writes of clients. */
     void create(long expectedBytes) throws IOException {
         delete();
+        services.disks().openFiles().requireSpareEngine();
         Path parent = Objects.requireNonNull(path.getParent());
         files.createDirectories(parent);
         files.syncDirectory(Objects.requireNonNull(parent.getParent()));

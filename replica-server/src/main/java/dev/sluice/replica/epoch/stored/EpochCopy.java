@@ -256,7 +256,7 @@ final class EpochCopy {
                         return;
                     }
                     try {
-                        writeBatch(EpochRows.of(reply));
+                        writeBatch(EpochRows.of(request, reply));
                     } catch (IOException e) {
                         onSourceFailed(peer, e);
                     }

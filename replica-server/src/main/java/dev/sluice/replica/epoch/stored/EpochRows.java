@@ -10,6 +10,7 @@ import dev.sluice.wire.internal.EpochRowsReply;
 import dev.sluice.wire.internal.EpochRowsRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -45,7 +46,7 @@ public final class EpochRows {
                                     .setKey(row.key())
                                     .setValue(row.value()))
                             .toList(),
-                    checksum(batch));
+                    checksum(request, batch));
         } catch (EngineException e) {
             LOG.warn(
                     "{}: cannot read epoch {} for another member", Wire.gpid(request.getGpid()), request.getEpoch(), e);
@@ -73,7 +74,7 @@ public final class EpochRows {
     }
 
     /** The batch in a member's reply. Throws if the member refused, or the rows changed on the way. */
-    static List<RowChange> of(EpochRowsReply reply) throws IOException {
+    static List<RowChange> of(EpochRowsRequest request, EpochRowsReply reply) throws IOException {
         ErrorCode error = Wire.error(reply.getErr());
         if (!error.isOk()) {
             throw new IOException(error.name());
@@ -84,7 +85,7 @@ public final class EpochRows {
         List<RowChange> batch = reply.getRows().stream()
                 .map(row -> new RowChange(row.getKey(), row.getValue()))
                 .toList();
-        if (checksum(batch) != reply.getCrc32c()) {
+        if (checksum(request, batch) != reply.getCrc32c()) {
             throw new IOException("the rows do not match their checksum");
         }
         return batch;
@@ -94,8 +95,12 @@ public final class EpochRows {
         return (long) row.key().length + Objects.requireNonNull(row.value()).length;
     }
 
-    private static long checksum(List<RowChange> batch) {
+    /** Covers the request too: a start key that changed on the way would skip rows. */
+    private static long checksum(EpochRowsRequest request, List<RowChange> batch) {
         CRC32C crc = new CRC32C();
+        String asked = Wire.gpid(request.getGpid()) + " " + request.getEpoch() + " " + request.getFromKey().length;
+        crc.update(asked.getBytes(StandardCharsets.UTF_8));
+        crc.update(request.getFromKey());
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);
         for (RowChange row : batch) {
             byte[] value = Objects.requireNonNull(row.value());
