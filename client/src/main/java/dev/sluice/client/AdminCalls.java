@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** Requests of administration: what a server refused, or did not answer, is a {@link ClientException} of the future. */
+/** Sends admin requests. An error reply or a missing reply fails the future with a {@link ClientException}. */
 final class AdminCalls {
     private final MetaGroup metas;
     private final RpcClient rpc;
@@ -30,7 +30,7 @@ final class AdminCalls {
         return metas;
     }
 
-    /** Asks the leader for what does no harm if it is carried out twice. */
+    /** Sends an idempotent request to the meta leader, with retries. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(
             String what,
             Rpc<Q, R> code,
@@ -40,7 +40,7 @@ final class AdminCalls {
         return expectOk(what, metas.call(what, code, request, errorOf), errorOf, hintOf);
     }
 
-    /** The same for what is answered only once clients are served accordingly. */
+    /** Like {@code call}, for requests that the leader answers only after the change is in effect for clients. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callUntilServed(
             String what,
             Rpc<Q, R> code,
@@ -50,7 +50,7 @@ final class AdminCalls {
         return expectOk(what, metas.callUntilServed(what, code, request, errorOf), errorOf, hintOf);
     }
 
-    /** Asks the leader for what must not be carried out twice. */
+    /** Sends a non-idempotent request to the meta leader. It is not retried if it may have been executed. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callOnce(
             String what,
             Rpc<Q, R> code,
@@ -60,13 +60,13 @@ final class AdminCalls {
         return expectOk(what, metas.callOnce(what, code, request, errorOf), errorOf, hintOf);
     }
 
-    /** Asks one server, once, for what it may refuse. */
+    /** Sends a request to one server, without retries, and checks the error code of the reply. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> ask(
             String what, HostPort server, Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         return expectOk(what, ask(what, server, code, request), errorOf, AdminCalls::noHint);
     }
 
-    /** Asks one server, once; no other could answer in its place. */
+    /** Sends a request to one server, without retries. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> ask(
             String what, HostPort server, Rpc<Q, R> code, Q request) {
         return rpc.call(server, code, RequestHeader.toServer(options.timeoutMs()), request)
@@ -80,7 +80,7 @@ final class AdminCalls {
                 });
     }
 
-    /** For replies that have no hint. */
+    /** The hint extractor for reply types that have no hint. */
     static <R> @Nullable String noHint(R reply) {
         return null;
     }

@@ -16,11 +16,11 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * Administration for those who wait for each answer: apps, nodes, loads, remote commands. A method here calls the one of that
- * name of {@link AsyncAdminClient}, which tells deadlines and errors, and blocks until its future is done; what the future fails
- * with, a {@link ClientException} with the server's error and hint, is thrown.
+ * Blocking admin client for apps, nodes, bulk loads and remote commands. Each method calls the method of the same name in {@link
+ * AsyncAdminClient}, which documents timeouts and error codes, and waits for the result. A failed request throws a {@link ClientException}
+ * with the server's error code and hint.
  *
- * <p>Safe for use by several threads; not on a thread on which futures of the client complete, which would wait for itself.
+ * <p>Thread-safe. Do not call it from a callback of one of the client's futures: blocking a client thread can deadlock.
  */
 public final class AdminClient {
     private final AsyncAdminClient async;
@@ -33,17 +33,17 @@ public final class AdminClient {
         return async;
     }
 
-    /** The meta servers that the client knows: those it was given, and the leaders that they named. */
+    /** Returns the known meta servers: the configured ones and those discovered since. Sends no request. */
     public List<HostPort> metaServers() {
         return async.metaServers();
     }
 
-    /** What an operator does with partitions by hand. */
+    /** Returns the client for manual partition moves and disaster recovery. */
     public Operations operations() {
         return new Operations(async.operations());
     }
 
-    /** Checkpoints of apps. */
+    /** Returns the client for app checkpoints (backups) and restores. */
     public Checkpoints checkpoints() {
         return new Checkpoints(async.checkpoints());
     }
@@ -51,11 +51,11 @@ public final class AdminClient {
     // Apps
 
     /**
-     * Makes an app, and returns its id. Its partitions get their replicas a little later: see {@link #awaitHealthy}.
+     * Creates an app and returns its id. Some replicas may not exist yet; use {@link #awaitHealthy} to wait for them.
      *
-     * @param partitionCount as long as the app exists
-     * @param replicaCount of each partition
-     * @param failIfExists false: an app of that name and shape is fine, and its id is returned
+     * @param partitionCount the number of partitions, which cannot be changed later
+     * @param replicaCount the number of replicas per partition
+     * @param failIfExists if false and a matching app already exists, its id is returned
      */
     public int createApp(
             String name, int partitionCount, int replicaCount, Map<String, String> envs, boolean failIfExists) {
@@ -65,7 +65,7 @@ public final class AdminClient {
     /**
      * Waits until every partition has a primary and all its secondaries.
      *
-     * @param timeoutMs after which no further question is asked
+     * @param timeoutMs how long to poll before failing with {@code ERR_TIMEOUT}
      */
     public void awaitHealthy(String app, int timeoutMs) {
         ClientException.await(async.awaitHealthy(app, timeoutMs));
@@ -74,107 +74,103 @@ public final class AdminClient {
     /**
      * Drops an app. It can be recalled until it expires.
      *
-     * @param reserveSeconds until it expires; 0: the cluster's default
+     * @param reserveSeconds the time until the dropped app expires; 0 for the cluster's default
      */
     public void dropApp(String name, long reserveSeconds) {
         ClientException.await(async.dropApp(name, reserveSeconds));
     }
 
     /**
-     * Brings a dropped app back, and returns it.
+     * Restores a dropped app and returns its description.
      *
-     * @param newName empty: its old name
+     * @param newName the name of the recalled app; empty to keep its old name
      */
     public AppInfo recallApp(int appId, String newName) {
         return ClientException.await(async.recallApp(appId, newName));
     }
 
-    /** Gives an app another name; its rows and id stay. */
+    /** Renames an app. Its rows and id do not change. */
     public void renameApp(String oldName, String newName) {
         ClientException.await(async.renameApp(oldName, newName));
     }
 
-    /** Apps of that status, by id; {@code AS_INVALID}: of every status. */
+    /** Lists the apps with the given status, ordered by id. {@code AS_INVALID} matches every status. */
     public List<AppInfo> listApps(AppStatus status) {
         return ClientException.await(async.listApps(status));
     }
 
-    /** Of these, those whose name matches the pattern. */
+    /** Lists the apps with the given status whose name matches the pattern. */
     public List<AppInfo> listApps(AppStatus status, String pattern, PatternMatchType type) {
         return ClientException.await(async.listApps(status, pattern, type));
     }
 
-    /** The available app of that name. */
+    /** Returns the available app with the given name, or fails with {@code ERR_APP_NOT_EXIST}. */
     public AppInfo app(String name) {
         return ClientException.await(async.app(name));
     }
 
-    /** Where the partitions of an app are, by index. */
+    /** Returns the configuration (primary and secondaries) of each partition of an app, ordered by partition index. */
     public QueryConfigResponse queryConfig(String app) {
         return ClientException.await(async.queryConfig(app));
     }
 
     /**
-     * Sets environment variables of an app; its others stay.
+     * Sets envs of an app. Other envs are unchanged.
      *
-     * @param envs at least one
+     * @param envs the envs to set; must not be empty
      */
     public void setAppEnvs(String app, Map<String, String> envs) {
         ClientException.await(async.setAppEnvs(app, envs));
     }
 
     /**
-     * Removes these variables, and returns what the server says of it.
+     * Deletes envs of an app and returns the server's message.
      *
-     * @param keys at least one; what the app does not have is passed over
+     * @param keys the envs to delete; must not be empty. Keys that are not set are ignored
      */
     public String deleteAppEnvs(String app, List<String> keys) {
         return ClientException.await(async.deleteAppEnvs(app, keys));
     }
 
     /**
-     * Removes variables, and returns what the server says of it.
+     * Deletes the envs of an app by prefix and returns the server's message.
      *
-     * @param prefix of those that begin with it and a dot; empty: all
+     * @param prefix selects the envs that start with this prefix followed by a dot; empty selects all
      */
     public String clearAppEnvs(String app, String prefix) {
         return ClientException.await(async.clearAppEnvs(app, prefix));
     }
 
-    /** How many replicas each partition of an app should have. */
+    /** Returns the target number of replicas per partition. */
     public int maxReplicaCount(String app) {
         return ClientException.await(async.maxReplicaCount(app));
     }
 
-    /**
-     * Sets how many replicas each partition of an app should have, and returns how many they should have had. The replicas
-     * come and go later.
-     */
+    /** Sets the target number of replicas per partition and returns the previous value. Replicas are added or removed in the background. */
     public int setMaxReplicaCount(String app, int count) {
         return ClientException.await(async.setMaxReplicaCount(app, count));
     }
 
-    /** Whether an app has the flag; atomic writes of Sluice are idempotent with and without it. */
+    /** Returns the app's {@code atomic_idempotent} flag. Atomic writes in Sluice are idempotent regardless of it. */
     public boolean atomicIdempotent(String app) {
         return ClientException.await(async.atomicIdempotent(app));
     }
 
-    /** Sets the flag, and returns what it was before. */
+    /** Sets the app's {@code atomic_idempotent} flag and returns the previous value. */
     public boolean setAtomicIdempotent(String app, boolean wanted) {
         return ClientException.await(async.setAtomicIdempotent(app, wanted));
     }
 
     /**
-     * Asks every replica of an app to compact once; returns when that is noted: {@link #queryManualCompaction} says how it
-     * stands.
+     * Starts a manual compaction on every replica of an app. Returns once the request is recorded; poll {@link #queryManualCompaction} for
+     * progress.
      */
     public void startManualCompaction(String app, CompactionOptions options) {
         ClientException.await(async.startManualCompaction(app, options));
     }
 
     /**
-     * How many percent of the replicas that an app should have are done with the compaction that was started last; empty if
-     * none was started.
+     * Returns the percentage of the app's expected replicas that have finished the latest manual compaction, or empty if none was started.
      */
     public OptionalInt queryManualCompaction(String app) {
         return ClientException.await(async.queryManualCompaction(app));
@@ -182,98 +178,98 @@ public final class AdminClient {
 
     // Nodes and cluster
 
-    /** The replica servers that the leader knows, by address, and whether they are alive. */
+    /** Returns the replica servers known to the meta leader and their liveness, ordered by address. */
     public Map<HostPort, NodeStatus> listNodes() {
         return ClientException.await(async.listNodes());
     }
 
-    /** What the leader says of the cluster, in its order. */
+    /** Returns the cluster's properties as key-value pairs, in the order that the meta leader reports them. */
     public Map<String, String> clusterInfo() {
         return ClientException.await(async.clusterInfo());
     }
 
-    /** How much the meta leader does by itself. */
+    /** Returns the function level, which controls how much the meta leader repairs and balances automatically. */
     public MetaFunctionLevel functionLevel() {
         return ClientException.await(async.functionLevel());
     }
 
     /**
-     * Sets how much the meta leader does by itself, and returns what it was before.
+     * Sets the function level and returns the previous level.
      *
-     * @param level not {@code FL_INVALID}
+     * @param level the new level; must not be {@code FL_INVALID}
      */
     public MetaFunctionLevel setFunctionLevel(MetaFunctionLevel level) {
         return ClientException.await(async.setFunctionLevel(level));
     }
 
-    /** Runs a remote command on a server, and returns its text; that of a command that failed is an answer too. */
+    /** Runs a remote command on a server and returns its output. A failed command returns its error text and does not throw. */
     public String remoteCommand(HostPort server, String command, List<String> arguments) {
         return ClientException.await(async.remoteCommand(server, command, arguments));
     }
 
     /**
-     * The data directories of a replica server: sizes in MB, and the replicas on each.
+     * Returns the data directories of a replica server, with their sizes in MB and their replicas.
      *
-     * @param app of which replicas are shown; empty for all
+     * @param app the app whose replicas are listed; empty for all apps
      */
     public QueryDiskInfoResponse diskInfo(HostPort server, String app) {
         return ClientException.await(async.diskInfo(server, app));
     }
 
     /**
-     * The replicas that a replica server has, by partition, also those that are no members: the status of each as the server
-     * sees it, its ballot, how far it is in decrees, and the tag of the data directory that it is in.
+     * Returns the replicas on a replica server, including non-members, ordered by partition. Each entry has the server's view of the
+     * replica's status, ballot, decrees and data directory tag.
      */
     public List<ReplicaInfo> replicaInfo(HostPort server) {
         return ClientException.await(async.replicaInfo(server));
     }
 
-    /** The apps that a replica server has replicas of, by id, as that server knows them. */
+    /** Returns a replica server's view of the apps that it hosts, ordered by id. */
     public List<AppInfo> appInfo(HostPort server) {
         return ClientException.await(async.appInfo(server));
     }
 
-    /** The last decree that a replica server has committed in its replica of a partition; 0 for a learner. */
+    /** Returns the last committed decree of a server's replica of a partition, or 0 for a learner. */
     public long replicaDecree(HostPort server, Gpid gpid) {
         return ClientException.await(async.replicaDecree(server, gpid));
     }
 
     // Bulk load
 
-    /** Starts a load; returns when it has begun, long before it ends: {@link #queryBulkLoad} says how it stands. */
+    /** Starts a bulk load. Returns once the load has started; poll {@link #queryBulkLoad} for progress. */
     public void startBulkLoad(LoadSource source) {
         ClientException.await(async.startBulkLoad(source));
     }
 
     /**
-     * Checks all of a load that can be checked without fetching it: the app, its mode, the set, its manifests, the sizes of its
-     * files, free space. Starts nothing; returns what the load would fetch where.
+     * Performs a dry run of a bulk load: checks the app, the mode, the file set, its manifests, file sizes and free disk space. Returns a
+     * description of what would be downloaded to which server.
      */
     public String forecastBulkLoad(LoadSource source) {
         return ClientException.await(async.forecastBulkLoad(source));
     }
 
     /**
-     * Makes a generation of rows that a load of mode replace has replaced current again, in all partitions or in none. It is a
-     * load without files: this returns when it has begun, and {@link #queryBulkLoad} says how it stands.
+     * Atomically rolls all partitions back to a generation that a load of mode replace superseded. A rollback runs as a load without files:
+     * this method returns once it has started; poll {@link #queryBulkLoad} for progress.
      *
-     * @param generation id of the load that made it; 0 for the rows that the app began with
+     * @param generation the id of the load that created the generation; 0 for the app's initial generation
      */
     public void rollbackBulkLoad(String app, long generation) {
         ClientException.await(async.rollbackBulkLoad(app, generation));
     }
 
-    /** Pauses, restarts or cancels the load of an app; returns when that is decided, before every replica has followed. */
+    /** Pauses, resumes or cancels an app's load. Returns once the meta leader has accepted the change; replicas apply it later. */
     public void controlBulkLoad(String app, BulkLoadControlType type) {
         ClientException.await(async.controlBulkLoad(app, type));
     }
 
-    /** The load of an app as it is now, or its last one. A load that failed is an answer, not an exception. */
+    /** Returns the status of the app's current or most recent load. A failed load is reported in the status and does not throw. */
     public LoadStatus queryBulkLoad(String app) {
         return ClientException.await(async.queryBulkLoad(app));
     }
 
-    /** Forgets the result of the last load, and returns what the server says of it. */
+    /** Clears the result of the app's last load and returns the server's message. */
     public String clearBulkLoad(String app) {
         return ClientException.await(async.clearBulkLoad(app));
     }

@@ -76,35 +76,35 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Administration without waiting: apps, nodes, loads, remote commands. Every method that asks a server sends its request and
- * returns at once; nothing here blocks, also not between the steps of what takes several. {@link AdminClient} is the same
- * administration for those who want to wait for each answer: it has these methods, and calls them.
+ * Non-blocking admin client for apps, nodes, bulk loads and remote commands. Every method that contacts a server returns a future
+ * immediately. {@link AdminClient} is the blocking equivalent.
  *
- * <p>What is asked of the meta leader is tried again, at the server that leads, until {@link ClientOptions#adminTimeoutMs}
- * are over. What must not be carried out twice ({@link #createApp} with {@code failIfExists}, {@link #dropApp}, {@link
- * #recallApp}, {@link #renameApp}, {@link #startManualCompaction}, {@link #startBulkLoad}, {@link #forecastBulkLoad}, {@link
- * #rollbackBulkLoad}, {@link #controlBulkLoad}) is sent once, to a leader that was found within such a time before, and has the
- * same time again for its answer. What is asked of one named server is sent once and has {@link ClientOptions#timeoutMs}.
+ * <p>Requests to the meta leader are retried, following leader changes, for up to {@link ClientOptions#adminTimeoutMs}. Non-idempotent
+ * requests ({@link #createApp} with {@code failIfExists}, {@link #dropApp}, {@link #recallApp}, {@link #renameApp}, {@link
+ * #startManualCompaction}, {@link #startBulkLoad}, {@link #forecastBulkLoad}, {@link #rollbackBulkLoad}, {@link #controlBulkLoad}) are not
+ * retried if they may have been executed. They get that timeout twice: once to find the leader and once for the reply. Requests to a
+ * specific server are sent once and time out after {@link ClientOptions#timeoutMs}.
  *
- * <p>Futures fail with {@link ClientException}, which has the server's error and its hint. Besides the errors that a method
- * names, these are of all of them:
+ * <p>Futures fail with a {@link ClientException} that carries the server's error code and hint. In addition to the errors that it
+ * documents, any method can fail with the following:
  *
  * <table>
- * <caption>By error</caption>
- * <tr><th>error</th><th>means</th></tr>
- * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>no answer before the deadline, or the client was closed; a
- * change may have been carried out all the same</td></tr>
- * <tr><td>{@code ERR_FORWARD_TO_OTHERS}, {@code ERR_SERVICE_NOT_ACTIVE}, {@code ERR_UNDER_RECOVERY}</td><td>no meta server
- * led, or the one that did was not ready, until the deadline</td></tr>
- * <tr><td>{@code ERR_HANDLER_NOT_FOUND}</td><td>the server does not know the request</td></tr>
+ * <caption>Common errors</caption>
+ * <tr><th>error</th><th>meaning</th></tr>
+ * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>No reply arrived before the deadline, or the client was closed. The
+ * change may still have been applied.</td></tr>
+ * <tr><td>{@code ERR_FORWARD_TO_OTHERS}, {@code ERR_SERVICE_NOT_ACTIVE}, {@code ERR_UNDER_RECOVERY}</td><td>No meta leader was elected and
+ * ready before the deadline.</td></tr>
+ * <tr><td>{@code ERR_HANDLER_NOT_FOUND}</td><td>The server does not support the request.</td></tr>
+ * <tr><td>{@code ERR_ACL_DENY}</td><td>The client is not authorized.</td></tr>
  * </table>
  *
- * <p>An argument that can never be right is an {@link IllegalArgumentException} at once. Collections are copied before a
+ * <p>Arguments that the client can tell are invalid cause an immediate {@link IllegalArgumentException}. Collections are copied before a
  * method returns.
  *
- * <p>Safe for use by several threads. Futures complete on threads of the client, which must not be blocked: what follows an
- * answer there asks this class, not {@link AdminClient}. Closing the {@link SluiceClient} fails what has no answer yet.
- * Cancelling a future stops nothing at the server.
+ * <p>Thread-safe. Futures complete on the client's threads, so callbacks must not block; in particular, they must not call {@link
+ * AdminClient}. Closing the {@link SluiceClient} fails all pending requests. Cancelling a future does not cancel the operation on the
+ * server.
  */
 public final class AsyncAdminClient {
     private static final String APP_TYPE = "pegasus";
@@ -119,17 +119,17 @@ public final class AsyncAdminClient {
         this.pauses = pauses;
     }
 
-    /** The meta servers that the client knows: those it was given, and the leaders that they named. */
+    /** Returns the known meta servers: the configured ones and those discovered since. Sends no request. */
     public List<HostPort> metaServers() {
         return calls.metas().servers();
     }
 
-    /** What an operator does with partitions by hand. */
+    /** Returns the client for manual partition moves and disaster recovery. */
     public AsyncOperations operations() {
         return new AsyncOperations(calls);
     }
 
-    /** Checkpoints of apps. */
+    /** Returns the client for app checkpoints (backups) and restores. */
     public AsyncCheckpoints checkpoints() {
         return new AsyncCheckpoints(calls);
     }
@@ -137,16 +137,16 @@ public final class AsyncAdminClient {
     // Apps
 
     /**
-     * Makes an app, and returns its id, as a rule once all its partitions are served. Where that takes long it is returned
-     * sooner: {@link #awaitHealthy} waits for all replicas.
+     * Creates an app and completes with its id, normally once all partitions are serving. If that takes long, the future completes earlier.
+     * Use {@link #awaitHealthy} to wait for all replicas.
      *
-     * <p>Fails with {@code ERR_APP_EXIST} if there is one and {@code failIfExists}; with {@code ERR_INVALID_PARAMETERS} if the
-     * name, a count or an env is none that the cluster allows, or the app that exists has another shape; with {@code
-     * ERR_STATE_FREEZED} if the cluster is frozen.
+     * <p>Fails with {@code ERR_APP_EXIST} if the app exists and {@code failIfExists} is set; with {@code ERR_INVALID_PARAMETERS} if the
+     * name, a count or an env is invalid, or the existing app does not match the request; with {@code ERR_STATE_FREEZED} if the cluster is
+     * frozen.
      *
-     * @param partitionCount as long as the app exists
-     * @param replicaCount of each partition
-     * @param failIfExists false: an app of that name and shape is fine, and its id is returned
+     * @param partitionCount the number of partitions, which cannot be changed later
+     * @param replicaCount the number of replicas per partition
+     * @param failIfExists if false and a matching app already exists, its id is returned
      */
     public CompletableFuture<Integer> createApp(
             String name, int partitionCount, int replicaCount, Map<String, String> envs, boolean failIfExists) {
@@ -177,12 +177,12 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Completes when every partition has a primary and all its secondaries; the configuration is asked for again and again.
+     * Polls the app's configuration and completes when every partition has a primary and all its secondaries.
      *
-     * <p>Fails with {@code ERR_TIMEOUT} if that is not so in time, with how far it is, and as the hint why servers cannot serve
-     * partitions, in their words; as {@link #queryConfig} does otherwise.
+     * <p>Fails with {@code ERR_TIMEOUT} if the app is not healthy in time. The message then gives the number of healthy partitions, and the
+     * hint lists the errors that replica servers reported. Otherwise fails like {@link #queryConfig}.
      *
-     * @param timeoutMs after which no further question is asked
+     * @param timeoutMs how long to poll; a request in flight may take longer
      */
     public CompletableFuture<Void> awaitHealthy(String app, int timeoutMs) {
         return new HealthWait(this, loop, pauses, app, timeoutMs).start();
@@ -193,7 +193,7 @@ public final class AsyncAdminClient {
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      *
-     * @param reserveSeconds until it expires; 0: the cluster's default
+     * @param reserveSeconds the time until the dropped app expires; 0 for the cluster's default
      */
     public CompletableFuture<Void> dropApp(String name, long reserveSeconds) {
         DropAppOptions dropOptions = new DropAppOptions().setSuccessIfNotExist(false);
@@ -210,12 +210,12 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Brings a dropped app back, and returns it.
+     * Restores a dropped app and completes with its description.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no app of that id or it has expired; with {@code ERR_APP_EXIST} if
-     * it was not dropped, or with {@code ERR_INVALID_PARAMETERS} if the name is taken or not allowed.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if the id is unknown or the app has expired; with {@code ERR_APP_EXIST} if the app was not
+     * dropped; with {@code ERR_INVALID_PARAMETERS} if the name is taken or invalid.
      *
-     * @param newName empty: its old name
+     * @param newName the name of the recalled app; empty to keep its old name
      */
     public CompletableFuture<AppInfo> recallApp(int appId, String newName) {
         return calls.callOnce(
@@ -228,10 +228,10 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Gives an app another name; its rows and id stay.
+     * Renames an app. Its rows and id do not change.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} if the new name is
-     * taken or not allowed.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} if the new name is taken or
+     * invalid.
      */
     public CompletableFuture<Void> renameApp(String oldName, String newName) {
         return calls.callOnce(
@@ -243,15 +243,15 @@ public final class AsyncAdminClient {
                 .thenAccept(reply -> {});
     }
 
-    /** Apps of that status, by id; {@code AS_INVALID}: of every status. */
+    /** Lists the apps with the given status, ordered by id. {@code AS_INVALID} matches every status. */
     public CompletableFuture<List<AppInfo>> listApps(AppStatus status) {
         return listApps(new ListAppsRequest().setStatus(status));
     }
 
     /**
-     * Of these, those whose name matches the pattern.
+     * Lists the apps with the given status whose name matches the pattern.
      *
-     * <p>Fails with {@code ERR_NOT_IMPLEMENTED} for a type of match that the cluster does not have.
+     * <p>Fails with {@code ERR_NOT_IMPLEMENTED} if the cluster does not support the match type.
      */
     public CompletableFuture<List<AppInfo>> listApps(AppStatus status, String pattern, PatternMatchType type) {
         return listApps(new ListAppsRequest()
@@ -271,9 +271,9 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The available app of that name.
+     * Looks up an available app by name.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is none.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
     public CompletableFuture<AppInfo> app(String name) {
         return listApps(AppStatus.AS_AVAILABLE)
@@ -286,7 +286,7 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Where the partitions of an app are, by index.
+     * Returns the configuration (primary and secondaries) of each partition of an app, ordered by partition index.
      *
      * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if there is no such app.
      */
@@ -300,12 +300,12 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Sets environment variables of an app; its others stay.
+     * Sets envs of an app. Other envs are unchanged.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS}, and sets none, if
-     * one of them is not known, has a value that it cannot have, or cannot be changed. The hint says which.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app. Fails with {@code ERR_INVALID_PARAMETERS}, and changes nothing, if
+     * an env is unknown, immutable or has an invalid value; the hint names the env.
      *
-     * @param envs at least one
+     * @param envs the envs to set; must not be empty
      */
     public CompletableFuture<Void> setAppEnvs(String app, Map<String, String> envs) {
         return updateAppEnvs(new UpdateAppEnvRequest()
@@ -317,11 +317,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Removes these variables, and returns what the server says of it.
+     * Deletes envs of an app and completes with the server's message.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      *
-     * @param keys at least one; what the app does not have is passed over
+     * @param keys the envs to delete; must not be empty. Keys that are not set are ignored
      */
     public CompletableFuture<String> deleteAppEnvs(String app, List<String> keys) {
         return updateAppEnvs(new UpdateAppEnvRequest()
@@ -331,11 +331,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Removes variables, and returns what the server says of it.
+     * Deletes the envs of an app by prefix and completes with the server's message.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      *
-     * @param prefix of those that begin with it and a dot; empty: all
+     * @param prefix selects the envs that start with this prefix followed by a dot; empty selects all
      */
     public CompletableFuture<String> clearAppEnvs(String app, String prefix) {
         return updateAppEnvs(new UpdateAppEnvRequest()
@@ -355,7 +355,7 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * How many replicas each partition of an app should have.
+     * Returns the target number of replicas per partition.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
@@ -370,11 +370,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Sets how many replicas each partition of an app should have, and returns how many they should have had. The replicas
-     * come and go later.
+     * Sets the target number of replicas per partition and completes with the previous value. Replicas are added or removed in the
+     * background.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} for a count that the
-     * cluster does not allow; with {@code ERR_STATE_FREEZED} if the cluster is frozen.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} if the cluster does not allow
+     * the count; with {@code ERR_STATE_FREEZED} if the cluster is frozen.
      */
     public CompletableFuture<Integer> setMaxReplicaCount(String app, int count) {
         return calls.call(
@@ -387,7 +387,7 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Whether an app has the flag; atomic writes of Sluice are idempotent with and without it.
+     * Returns the app's {@code atomic_idempotent} flag. Atomic writes in Sluice are idempotent regardless of it.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
@@ -402,7 +402,7 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Sets the flag, and returns what it was before.
+     * Sets the app's {@code atomic_idempotent} flag and completes with the previous value.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_STATE_FREEZED} if the cluster is frozen.
      */
@@ -417,13 +417,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Asks every replica of an app to compact once; completes when that is noted, long before they are done: {@link
-     * #queryManualCompaction} says how it stands. A start while another compaction runs is the next one, and the one that is
-     * asked for from there on.
+     * Starts a manual compaction on every replica of an app. Completes once the request is recorded; poll {@link #queryManualCompaction}
+     * for progress. If a compaction is already running, the new one follows it, and queries report on the new one.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} or {@code ERR_APP_DROPPED} if there is no such app; with {@code
-     * ERR_OPERATION_DISABLED} if its env {@code manual_compact.disabled} is true; with {@code ERR_INVALID_PARAMETERS} for an
-     * option that the cluster does not take.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} or {@code ERR_APP_DROPPED} if there is no such app; with {@code ERR_OPERATION_DISABLED} if
+     * the env {@code manual_compact.disabled} is true; with {@code ERR_INVALID_PARAMETERS} if the cluster rejects an option.
      */
     public CompletableFuture<Void> startManualCompaction(String app, CompactionOptions options) {
         return sendCompaction(app, options).thenAccept(reply -> {});
@@ -447,9 +445,8 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * How many percent, from 0 to 100, of the replicas that an app should have are done with the compaction that was started
-     * last; empty if none was started. A replica that is missing, or whose server the leader has not heard of, counts as not
-     * done.
+     * Returns the percentage (0 to 100) of the app's expected replicas that have finished the latest manual compaction, or empty if none
+     * was started. A replica that is missing or has not reported to the meta leader counts as unfinished.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} or {@code ERR_APP_DROPPED} if there is no such app.
      */
@@ -475,7 +472,7 @@ public final class AsyncAdminClient {
 
     // Nodes and cluster
 
-    /** The replica servers that the leader knows, by address, and whether they are alive. */
+    /** Returns the replica servers known to the meta leader and their liveness, ordered by address. */
     public CompletableFuture<Map<HostPort, NodeStatus>> listNodes() {
         return calls.call(
                         "list nodes",
@@ -492,7 +489,7 @@ public final class AsyncAdminClient {
                 });
     }
 
-    /** What the leader says of the cluster, in its order. */
+    /** Returns the cluster's properties as key-value pairs, in the order that the meta leader reports them. */
     public CompletableFuture<Map<String, String>> clusterInfo() {
         return calls.call(
                         "cluster info",
@@ -509,15 +506,16 @@ public final class AsyncAdminClient {
                 });
     }
 
-    /** How much the meta leader does by itself. */
+    /** Returns the function level, which controls how much the meta leader repairs and balances automatically. */
     public CompletableFuture<MetaFunctionLevel> functionLevel() {
         return controlMeta(MetaFunctionLevel.FL_INVALID);
     }
 
     /**
-     * Sets how much the meta leader does by itself, and returns what it was before.
+     * Sets the function level and completes with the previous level.
      *
-     * @param level not {@code FL_INVALID}
+     * @param level the new level
+     * @throws IllegalArgumentException if the level is {@code FL_INVALID}
      */
     public CompletableFuture<MetaFunctionLevel> setFunctionLevel(MetaFunctionLevel level) {
         if (level == MetaFunctionLevel.FL_INVALID) {
@@ -536,7 +534,7 @@ public final class AsyncAdminClient {
                 .thenApply(MetaControlResponse::getOldLevel);
     }
 
-    /** Runs a remote command on a server, and returns its text; that of a command that failed is an answer too. */
+    /** Runs a remote command on a server and completes with its output. A failed command completes normally with its error text. */
     public CompletableFuture<String> remoteCommand(HostPort server, String command, List<String> arguments) {
         return calls.ask(
                         "remote command " + command + " on " + server,
@@ -547,11 +545,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The data directories of a replica server: sizes in MB, and the replicas on each.
+     * Returns the data directories of a replica server, with their sizes in MB and their replicas.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the server has no replica of that app.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the server has no replica of the app.
      *
-     * @param app of which replicas are shown; empty for all
+     * @param app the app whose replicas are listed; empty for all apps
      */
     public CompletableFuture<QueryDiskInfoResponse> diskInfo(HostPort server, String app) {
         return calls.ask(
@@ -563,9 +561,8 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The replicas that a replica server has, by partition, also those that are no members: the status of each as the server
-     * sees it, its ballot, how far it is in decrees, and the tag of the data directory that it is in. One that is just opened
-     * or closed may be missing.
+     * Returns the replicas on a replica server, including non-members, ordered by partition. Each entry has the server's view of the
+     * replica's status, ballot, decrees and data directory tag. Replicas that are being opened or closed may be missing.
      */
     public CompletableFuture<List<ReplicaInfo>> replicaInfo(HostPort server) {
         return calls.ask(
@@ -578,8 +575,8 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The apps that a replica server has replicas of, by id, as that server knows them: name, counts and envs may be behind
-     * what {@link #listApps} says. A server does not know times and flags, nor that an app was dropped.
+     * Returns a replica server's view of the apps that it hosts, ordered by id. Names, counts and envs may lag behind {@link #listApps}. A
+     * replica server does not know an app's timestamps or flags, or whether it was dropped.
      */
     public CompletableFuture<List<AppInfo>> appInfo(HostPort server) {
         return calls.ask(
@@ -592,10 +589,10 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The last decree that a replica server has committed in its replica of a partition; 0 for a learner, which does not yet
-     * have all before it.
+     * Returns the last committed decree of a server's replica of a partition. A learner reports 0, because it may still lack earlier
+     * decrees.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the server has no replica of it.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the server has no replica of the partition.
      */
     public CompletableFuture<Long> replicaDecree(HostPort server, Gpid gpid) {
         return calls.ask(
@@ -610,13 +607,13 @@ public final class AsyncAdminClient {
     // Bulk load
 
     /**
-     * Starts a load; completes when it has begun, long before it ends: {@link #queryBulkLoad} says how it stands.
+     * Starts a bulk load. Completes once the load has started; poll {@link #queryBulkLoad} for progress.
      *
-     * <p>Nothing has begun if it fails with a refusal: {@code ERR_APP_NOT_EXIST}; {@code ERR_BUSY} if the app loads already;
-     * {@code ERR_INVALID_PARAMETERS} if the provider, the mode or the priority is not known; {@code ERR_INCONSISTENT_STATE} if
-     * the app does not allow the mode, or the set was built for another app or partition count; {@code ERR_OBJECT_NOT_FOUND},
-     * {@code ERR_CORRUPTION}, {@code ERR_FILE_OPERATION_FAILED} or {@code ERR_FS_INTERNAL} if the set is not there, is damaged
-     * or cannot be read. The hint says more.
+     * <p>The following errors mean that no load was started: {@code ERR_APP_NOT_EXIST}; {@code ERR_BUSY} if the app already has a load in
+     * progress; {@code ERR_INVALID_PARAMETERS} for an invalid provider, mode or priority; {@code ERR_INCONSISTENT_STATE} if the app does
+     * not allow the mode, or the file set was built for another app or partition count; {@code ERR_OBJECT_NOT_FOUND}, {@code
+     * ERR_CORRUPTION}, {@code ERR_FILE_OPERATION_FAILED} or {@code ERR_FS_INTERNAL} if the file set is missing, corrupt or unreadable. The
+     * hint has the details.
      */
     public CompletableFuture<Void> startBulkLoad(LoadSource source) {
         return sendLoad(source).thenAccept(reply -> {});
@@ -627,11 +624,11 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Checks all of a load that can be checked without fetching it: the app, its mode, the set, its manifests, the sizes of its
-     * files, free space. Starts nothing; returns what the load would fetch where.
+     * Performs a dry run of a bulk load: checks the app, the mode, the file set, its manifests, file sizes and free disk space. Completes
+     * with a description of what would be downloaded to which server.
      *
-     * <p>Fails as {@link #startBulkLoad} does, and with what the load would fail with: {@code ERR_DISK_INSUFFICIENT} if the
-     * files do not fit on the disks, {@code ERR_TIMEOUT} if a manifest could not be read in time.
+     * <p>Fails like {@link #startBulkLoad}, and also with {@code ERR_DISK_INSUFFICIENT} if the files do not fit on the disks or {@code
+     * ERR_TIMEOUT} if reading a manifest timed out.
      */
     public CompletableFuture<String> forecastBulkLoad(LoadSource source) {
         return start(
@@ -650,17 +647,17 @@ public final class AsyncAdminClient {
         if (source.priority() != 0) {
             request.setPriority(source.priority());
         }
-        // The other two are Pegasus' own, and said in its words.
+        // Only REPLACE needs the mode field. MERGE and BEHIND are expressed by Pegasus' ingest_behind flag.
         return source.mode() == LoadMode.REPLACE ? request.setMode(LoadMode.REPLACE.getValue()) : request;
     }
 
     /**
-     * Makes a generation of rows that a load of mode replace has replaced current again, in all partitions or in none. It is a
-     * load without files: this completes when it has begun, and {@link #queryBulkLoad} says how it stands.
+     * Atomically rolls all partitions back to a generation that a load of mode replace superseded. A rollback runs as a load without files:
+     * the future completes once it has started; poll {@link #queryBulkLoad} for progress.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_BUSY} if it loads.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_BUSY} if a load is in progress.
      *
-     * @param generation id of the load that made it; 0 for the rows that the app began with
+     * @param generation the id of the load that created the generation; 0 for the app's initial generation
      */
     public CompletableFuture<Void> rollbackBulkLoad(String app, long generation) {
         return sendRollback(app, generation).thenAccept(reply -> {});
@@ -685,10 +682,10 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Pauses, restarts or cancels the load of an app; completes when that is decided, before every replica has followed.
+     * Pauses, resumes or cancels an app's load. Completes once the meta leader has accepted the change; replicas apply it later.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INACTIVE_STATE} if it has no load, or one that
-     * has ended; with {@code ERR_INVALID_STATE} if the load is in no state for it.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INACTIVE_STATE} if no load is in progress; with
+     * {@code ERR_INVALID_STATE} if the load's state does not allow the change.
      */
     public CompletableFuture<Void> controlBulkLoad(String app, BulkLoadControlType type) {
         return calls.callOnce(
@@ -701,7 +698,7 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * The load of an app as it is now, or its last one. A load that failed is an answer, not a failure of the future.
+     * Returns the status of the app's current or most recent load. A failed load is reported in the status and does not fail the future.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
@@ -722,9 +719,9 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Forgets the result of the last load, and returns what the server says of it.
+     * Clears the result of the app's last load and completes with the server's message.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_STATE} if it loads.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_STATE} if a load is in progress.
      */
     public CompletableFuture<String> clearBulkLoad(String app) {
         return calls.call(

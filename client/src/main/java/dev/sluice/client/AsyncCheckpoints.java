@@ -32,9 +32,10 @@ import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 
 /**
- * Checkpoints of apps, and apps that are restored from them, without waiting. Everything that {@link AsyncAdminClient} says of
- * deadlines, failures and threads is true here; {@link Checkpoints} is the same for those who want to wait for each answer.
- * {@link #start}, {@link #cancel} and {@link #restore} are sent once.
+ * Non-blocking client for app checkpoints (backups), their schedules and restores. {@link Checkpoints} is the blocking equivalent.
+ *
+ * <p>Thread-safe. Timeouts, common errors and callback rules are those of {@link AsyncAdminClient}. Queries are retried. Requests that
+ * change anything are not retried if they may have been executed.
  */
 public final class AsyncCheckpoints {
     private final AdminCalls calls;
@@ -44,12 +45,13 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Makes a file set of all rows of an app, {@code <directory>/<epoch>/<app>}; completes with the epoch when that has begun:
-     * {@link #query} says how it stands. What the newest checkpoint in that directory has is taken over from there.
+     * Starts a checkpoint that writes all rows of an app as a file set to {@code <directory>/<epoch>/<app>}. It is incremental: it reuses
+     * the files of the newest checkpoint in the directory. Completes with the epoch once the checkpoint has started; poll {@link #query}
+     * for progress.
      *
-     * <p>Fails with {@code ERR_INVALID_STATE} if there is no such app, it is loading, or a checkpoint of it is being written; with
-     * {@code ERR_INVALID_PARAMETERS} if no {@code [block_service.<name>]} section of the servers leads to the directory; with
-     * {@code ERR_FS_INTERNAL} if its store does not answer.
+     * <p>Fails with {@code ERR_INVALID_STATE} if there is no such app, or it has a load or checkpoint in progress; with {@code
+     * ERR_INVALID_PARAMETERS} if the directory is not inside a store configured in a {@code [block_service.<name>]} section; with {@code
+     * ERR_FS_INTERNAL} if the store does not respond.
      *
      * @param directory a URI such as {@code s3://bucket/path}, or an absolute path
      */
@@ -57,7 +59,7 @@ public final class AsyncCheckpoints {
         return sendStart(app, directory, false).thenApply(StartBackupAppResponse::getBackupId);
     }
 
-    /** The same, but all rows are written, whatever the directory has. */
+    /** Like {@link #start}, but writes a full checkpoint that reuses no files. */
     public CompletableFuture<Long> startFull(String app, String directory) {
         return sendStart(app, directory, true).thenApply(StartBackupAppResponse::getBackupId);
     }
@@ -73,7 +75,7 @@ public final class AsyncCheckpoints {
                 StartBackupAppResponse::getHintMessage);
     }
 
-    /** The last checkpoint of an app; empty if there was none, or no such app. One that failed is an answer, too. */
+    /** Returns the status of the app's latest checkpoint, even if it failed; empty if there is no checkpoint or no such app. */
     public CompletableFuture<Optional<CheckpointStatus>> query(String app) {
         return query(app, new QueryBackupStatusRequest().setAppName(app))
                 .thenApply(item -> item.map(CheckpointStatus::of));
@@ -96,8 +98,8 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * The checkpoints of an app that lie where the cluster has saved it, the newest first. One that is not good is named with the
-     * reason.
+     * Lists an app's checkpoints in the directories that the cluster wrote them to, newest first. A checkpoint that cannot be restored is
+     * listed with the reason.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
@@ -106,9 +108,9 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * The same of any directory that the servers reach.
+     * Lists the checkpoints in any directory that the servers can access, newest first.
      *
-     * @param app empty: of all apps
+     * @param app the app name; empty for all apps
      * @param directory a URI such as {@code s3://bucket/path}, or an absolute path
      */
     public CompletableFuture<List<StoredCheckpoint>> list(String app, String directory) {
@@ -133,9 +135,9 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Ends a checkpoint that is being written, and deletes what there is of it.
+     * Cancels the checkpoint in progress and deletes its partial output.
      *
-     * <p>Fails with {@code ERR_INACTIVE_STATE} if there is none.
+     * <p>Fails with {@code ERR_INACTIVE_STATE} if no checkpoint is in progress.
      */
     public CompletableFuture<Void> cancel(String app) {
         return calls.callOnce(
@@ -148,10 +150,9 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Lets a checkpoint that is being written stand still. The partitions that are written stay; those on their way begin anew behind
-     * the pause.
+     * Pauses the checkpoint in progress. Finished partitions are kept; unfinished partitions start over when it is resumed.
      *
-     * <p>Fails with {@code ERR_INACTIVE_STATE} if there is none.
+     * <p>Fails with {@code ERR_INACTIVE_STATE} if no checkpoint is in progress.
      */
     public CompletableFuture<Void> pause(String app) {
         return change(
@@ -160,7 +161,7 @@ public final class AsyncCheckpoints {
                 new PauseBackupAppRequest().setAppName(app));
     }
 
-    /** Goes on with a checkpoint that was paused. Fails as {@link #pause} does. */
+    /** Resumes a paused checkpoint. Fails like {@link #pause}. */
     public CompletableFuture<Void> resume(String app) {
         return change(
                 "resume checkpoint of app '" + app + "'",
@@ -169,16 +170,19 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Has checkpoints of an app written by themselves from here on, or changes when and for how long.
+     * Creates or updates an app's checkpoint schedule, including its retention.
      *
-     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} for what cannot be; and as
-     * {@link #start} does for its directory.
+     * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_PARAMETERS} if the schedule is invalid; and
+     * like {@link #start} if the directory is unusable.
      */
     public CompletableFuture<Void> setSchedule(String app, ScheduleChange change) {
         return change("schedule of app '" + app + "'", AdminRpcs.SET_BACKUP_SCHEDULE, change.of(app));
     }
 
-    /** The schedules that there are; of one app, or with an empty name of all. Fails with {@code ERR_APP_NOT_EXIST} if there is none. */
+    /**
+     * Returns the checkpoint schedule of an app, or of all apps if the name is empty. Fails with {@code ERR_APP_NOT_EXIST} if there is no
+     * such app.
+     */
     public CompletableFuture<List<CheckpointSchedule>> schedules(String app) {
         return calls.call(
                         "query schedules of checkpoints",
@@ -192,9 +196,9 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Writes no more checkpoints of an app by itself, and deletes none.
+     * Removes an app's schedule, which stops both automatic checkpoints and their automatic deletion.
      *
-     * <p>Fails with {@code ERR_INACTIVE_STATE} if it has no schedule.
+     * <p>Fails with {@code ERR_INACTIVE_STATE} if the app has no schedule.
      */
     public CompletableFuture<Void> removeSchedule(String app) {
         return change(
@@ -204,10 +208,10 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Deletes a checkpoint that the cluster has made; completes when nobody can restore it any more. Its files go soon after.
+     * Deletes a checkpoint that this cluster wrote. Completes once it can no longer be restored; its files are deleted shortly after.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the cluster remembers none of that epoch; with {@code ERR_INVALID_STATE} if it is the
-     * newest good one, or an app is being filled from it.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the cluster has no record of that epoch; with {@code ERR_INVALID_STATE} if it is the
+     * newest intact checkpoint or an app is being restored from it.
      */
     public CompletableFuture<Void> delete(String app, long epoch) {
         return change(
@@ -217,21 +221,21 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Has checkpoints of several apps written at the same times, as Pegasus' backup policies do. {@link #schedules} shows each app.
+     * Adds a Pegasus backup policy, which gives several apps the same checkpoint schedule. {@link #schedules} lists each app.
      *
-     * <p>Fails with {@code ERR_INVALID_PARAMETERS} and the reason for what a schedule cannot be.
+     * <p>Fails with {@code ERR_INVALID_PARAMETERS} if the policy is not a valid schedule; the hint gives the reason.
      */
     public CompletableFuture<Void> addPolicy(AddBackupPolicyRequest policy) {
         return change("add backup policy '" + policy.getPolicyName() + "'", AdminRpcs.ADD_BACKUP_POLICY, policy);
     }
 
-    /** Changes the schedules of a policy. Fails as {@link #addPolicy} does. */
+    /** Changes the schedules of a backup policy. Fails like {@link #addPolicy}. */
     public CompletableFuture<Void> modifyPolicy(ModifyBackupPolicyRequest change) {
         return change("modify backup policy '" + change.getPolicyName() + "'", AdminRpcs.MODIFY_BACKUP_POLICY, change);
     }
 
     /**
-     * The policies of these names, or all if there are none, each with so many of the newest checkpoints.
+     * Returns the named backup policies, or all if the list is empty, each with up to {@code checkpointsMax} of its newest checkpoints.
      *
      * <p>Fails with {@code ERR_INVALID_PARAMETERS} if there is no such policy.
      */
@@ -244,7 +248,7 @@ public final class AsyncCheckpoints {
                 BackupPolicies::getHintMsg);
     }
 
-    /** Asks for what is done once it is answered. */
+    /** Sends a non-idempotent request whose reply has no result. */
     private <Q extends TBase<?, ?>> CompletableFuture<Void> change(
             String what, Rpc<Q, BackupChangeResponse> code, Q request) {
         return calls.callOnce(what, code, request, BackupChangeResponse::getErr, BackupChangeResponse::getHintMessage)
@@ -252,13 +256,13 @@ public final class AsyncCheckpoints {
     }
 
     /**
-     * Makes a new app of a checkpoint; completes with its id when the load of its rows has begun: {@link
-     * AsyncAdminClient#queryBulkLoad} says how it stands. Clients are refused until it has succeeded.
+     * Restores a checkpoint into a new app. Completes with the app id once the load of its rows has started; poll {@link
+     * AsyncAdminClient#queryBulkLoad} for progress. The app rejects client requests until the load has succeeded.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if there is no such checkpoint; with {@code ERR_APP_EXIST} if there is an app of that
-     * name; and as {@link #start} does for its directory.
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if there is no such checkpoint; with {@code ERR_APP_EXIST} if the name is taken; and like
+     * {@link #start} if the directory is unusable.
      *
-     * @param newApp empty: the name that the app had
+     * @param newApp the name of the new app; empty for the original name
      */
     public CompletableFuture<Integer> restore(String newApp, CheckpointSource source) {
         return sendRestore(newApp, source).thenApply(CreateAppResponse::getAppid);

@@ -19,10 +19,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What an operator of a cluster does with its partitions by hand, without waiting: moves, lost partitions, a lost meta group.
- * Everything that {@link AsyncAdminClient} says of deadlines, failures and threads is true here; {@link Operations} is the same
- * for those who want to wait for each answer. {@link #move} and {@link #propose} are sent once, the others again until the
- * deadline.
+ * Non-blocking client for manual partition moves and for recovering lost partitions or a lost meta group. {@link Operations} is the
+ * blocking equivalent.
+ *
+ * <p>Thread-safe. Timeouts, common errors and callback rules are those of {@link AsyncAdminClient}. {@link #move} and {@link #propose} are
+ * not retried if they may have been executed; the other requests are retried until the deadline.
  */
 public final class AsyncOperations {
     private final AdminCalls calls;
@@ -32,13 +33,13 @@ public final class AsyncOperations {
     }
 
     /**
-     * Has the primary, or the place of a member, of a partition moved; completes when the move begins, before it ends.
+     * Moves the primary role or a replica of a partition to another node. Completes once the move has started.
      *
-     * <p>Fails with {@code ERR_INVALID_PARAMETERS} if there is no such partition, or it is not as the move wants it; with {@code
-     * ERR_BUSY} if it is being moved; with {@code ERR_STATE_FREEZED} if the leader repairs nothing at its function level.
+     * <p>Fails with {@code ERR_INVALID_PARAMETERS} if there is no such partition or its configuration does not fit the move; with {@code
+     * ERR_BUSY} if another move is in progress; with {@code ERR_STATE_FREEZED} if the function level disables repairs.
      *
-     * @param from the primary, or for {@code COPY_SECONDARY} the secondary that is to leave
-     * @param to the next primary, a secondary for {@code MOVE_PRIMARY}; for the others a node that is no member
+     * @param from the primary; for {@code COPY_SECONDARY}, the secondary to remove
+     * @param to a secondary for {@code MOVE_PRIMARY}; otherwise a node that is not a member
      */
     public CompletableFuture<Void> move(Gpid gpid, BalancerRequestType type, HostPort from, HostPort to) {
         List<ProposalAction> actions = switch (type) {
@@ -61,13 +62,13 @@ public final class AsyncOperations {
     }
 
     /**
-     * Proposes one change of a partition.
+     * Proposes a single change to a partition's configuration.
      *
-     * <p>Fails as {@link #move} does.
+     * <p>Fails like {@link #move}.
      *
-     * @param type {@code CT_ASSIGN_PRIMARY} makes the node the only member of a partition of which no member is left: what
-     *     only those had is lost
-     * @param force with {@code CT_ASSIGN_PRIMARY}: also if the node has nothing of the partition
+     * @param type the change. {@code CT_ASSIGN_PRIMARY} makes the node the only member of a partition that has lost all members; writes
+     *     that only those members had are lost
+     * @param force allows {@code CT_ASSIGN_PRIMARY} even if the node has no data of the partition
      */
     public CompletableFuture<Void> propose(Gpid gpid, ConfigType type, HostPort target, HostPort node, boolean force) {
         return propose(
@@ -89,9 +90,9 @@ public final class AsyncOperations {
     }
 
     /**
-     * The partitions of which no member is left, and what nodes hold of them.
+     * Lists the partitions that have lost all members, and the data that each node still has of them.
      *
-     * @param scope app id and partition index; −1 for all of either
+     * @param scope the app id and partition index; -1 is a wildcard for either
      */
     public CompletableFuture<List<DddPartitionInfo>> diagnose(Gpid scope) {
         return calls.call(
@@ -104,14 +105,14 @@ public final class AsyncOperations {
     }
 
     /**
-     * Rebuilds a lost meta group from what these replica servers hold, and returns what was left out.
+     * Rebuilds the state of a lost meta group from the given replica servers. Completes with a description of what was skipped.
      *
-     * <p>Fails with {@code ERR_SERVICE_ALREADY_RUNNING} if the group is not lost, or was not started to recover; with {@code
-     * ERR_INVALID_PARAMETERS} without a node, or if the nodes have data of no cluster or of several; with {@code
-     * ERR_TRY_AGAIN}, and does nothing, if something is missing that is not to be skipped. The hint says what.
+     * <p>Fails with {@code ERR_SERVICE_ALREADY_RUNNING} if the group is not lost or was not started in recovery mode; with {@code
+     * ERR_INVALID_PARAMETERS} if no node is given or the nodes do not hold data of exactly one cluster; with {@code ERR_TRY_AGAIN},
+     * changing nothing, if a node or partition is missing and may not be skipped. The hint has the details.
      *
-     * @param skipBadNodes those that are not there are left out; otherwise nothing is done without them
-     * @param skipLostPartitions those of which nothing is left begin empty; otherwise nothing is done
+     * @param skipBadNodes whether to skip unavailable nodes instead of failing
+     * @param skipLostPartitions whether to recreate partitions without any surviving data as empty instead of failing
      */
     public CompletableFuture<String> recover(
             Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions) {

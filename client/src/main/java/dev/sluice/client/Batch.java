@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 
-/** Runs one operation for each of many items, with a limit on how many are under way. */
+/** Runs an asynchronous operation for each item, with bounded concurrency. */
 final class Batch<I, T> {
     private final List<I> items;
     private final Function<? super I, CompletableFuture<T>> operation;
@@ -40,7 +40,7 @@ final class Batch<I, T> {
         return batch.result;
     }
 
-    /** Begins what there is room for. An operation that ends at once comes back here, and is left to the outer call. */
+    /** Starts operations up to the limit. Reentrant calls leave the work to the outer call, which avoids deep recursion. */
     private void pump() {
         if (pumping.getAndIncrement() > 0) {
             return;

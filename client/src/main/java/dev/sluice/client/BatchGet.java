@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** One batch_get over several partitions: the keys of each go together. */
+/** Splits a batch_get by partition and merges the replies in the order of the keys. */
 final class BatchGet {
     private static final int KEYS_PER_REQUEST_MAX = 1000;
 

@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
-/** How the operations of one table reach its partitions, and read what the answers have in common. */
+/** Sends the requests of one table to its partitions with the right retry policy, and checks the status of replies. */
 final class Calls {
     private static final int FOREVER = 0;
-    /** How long a request without an answer may wait to be sent. */
+    /** How long a one-way request may wait to be sent. */
     private static final int TELL_TIMEOUT_MS = 100;
 
     private final String table;
@@ -46,13 +46,13 @@ final class Calls {
         return context.routing().current();
     }
 
-    /** Sends what reads. */
+    /** Sends a read, which is always safe to retry. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> read(
             Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
         return new PartitionCall<>(context, code, request, target, true, what).start();
     }
 
-    /** Sends what puts or removes values: carried out twice it has the same result. */
+    /** Sends an idempotent write (put or remove). */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> write(
             Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
         requireNow(what);
@@ -60,14 +60,14 @@ final class Calls {
         return new PartitionCall<>(context, code, request, target, again, what).start();
     }
 
-    /** Sends what must not be carried out twice: after an attempt whose end is not known none follows. */
+    /** Sends a non-idempotent write. It is not retried after an attempt with an unknown outcome. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> writeOnce(
             Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
         requireNow(what);
         return new PartitionCall<>(context, code, request, target, false, what).start();
     }
 
-    /** Sends without waiting for an answer, to where the partition was last. */
+    /** Sends a one-way request to the partition's last known primary. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void tell(Rpc<Q, R> code, Q request, Target target) {
         WhenDone.run(routing(), (snapshot, failure) -> {
             if (snapshot == null) {
@@ -82,7 +82,7 @@ final class Calls {
         });
     }
 
-    /** Seconds since 2016 at which something ends that lasts that long from now; never for 0. */
+    /** Converts a TTL to an expiry time in seconds since 2016. A TTL of 0 means no expiry. */
     int expireTs(int ttlSeconds) {
         if (ttlSeconds < 0) {
             throw new IllegalArgumentException("ttl of " + ttlSeconds + " s: expected 0 for ever, or more");
@@ -92,7 +92,7 @@ final class Calls {
                 : StoredValue.expiryNow(context.loop().wallMs()) + ttlSeconds;
     }
 
-    /** A long key is cut, so that it does not bury the cause of an error. */
+    /** Truncates a long key, so that it does not bury the cause in an error message. */
     private static String printed(byte[] key) {
         int bytesMax = 200;
         return key.length <= bytesMax

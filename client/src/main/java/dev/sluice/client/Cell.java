@@ -1,9 +1,9 @@
 package dev.sluice.client;
 
 /**
- * A row inside its hash key. The arrays are not copied.
+ * A sort key and its value, within one hash key. The arrays are not copied.
  *
- * @param value empty if only sort keys were asked for
+ * @param value the value; empty if only sort keys were requested
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier of bytes; it is not compared
+@SuppressWarnings("ArrayRecordComponent") // only carries bytes and is never compared
 public record Cell(byte[] sortKey, byte[] value) {}

@@ -1,6 +1,6 @@
 package dev.sluice.client;
 
-/** A change of one row inside its hash key. The arrays are not copied. */
+/** A put or remove of one row within a hash key. The arrays are not copied. */
 public sealed interface CellChange {
     byte[] sortKey();
 
@@ -12,12 +12,12 @@ public sealed interface CellChange {
     /**
      * Writes a value.
      *
-     * @param ttlSeconds how long it exists; 0 for ever, unless the table has a default TTL
+     * @param ttlSeconds the time to live; 0 for no expiry, unless the table has a default TTL
      */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier of bytes; it is not compared
+    @SuppressWarnings("ArrayRecordComponent") // only carries bytes and is never compared
     record Put(byte[] sortKey, byte[] value, int ttlSeconds) implements CellChange {}
 
-    /** Removes the row; nothing happens if there is none. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier of bytes; it is not compared
+    /** Removes the row if it exists. */
+    @SuppressWarnings("ArrayRecordComponent") // only carries bytes and is never compared
     record Remove(byte[] sortKey) implements CellChange {}
 }

@@ -4,51 +4,51 @@ import dev.sluice.wire.data.CasCheckType;
 import java.util.Locale;
 
 /**
- * What must hold of one row so that a write is carried out. A row that has expired does not exist.
+ * The condition of a conditional write, evaluated on one row. An expired row counts as missing. The arrays are not copied.
  *
- * <p>Bytes are compared as unsigned numbers, and a value that begins another is less. Integers are text as C's {@code
- * strtoll} reads it: decimal, {@code 0x} hexadecimal or {@code 0} octal, of 64 bits. Of checks of a value none but {@link
- * #missing} and {@link #missingOrEmpty} passes if there is no row.
+ * <p>Byte comparisons are unsigned and lexicographic, so a prefix sorts first. Integer comparisons parse 64-bit values from text like C's
+ * {@code strtoll}: decimal, {@code 0x} hexadecimal or {@code 0} octal. If the row is missing, {@link #missing} and {@link #missingOrEmpty}
+ * are the only value checks that pass.
  *
- * @param sortKey of the row, which has the hash key of the write
- * @param operand what the value is compared with; empty where the type needs none
- * @param returnsValue whether the answer brings the value that was checked
+ * @param sortKey the sort key of the checked row, which has the same hash key as the write
+ * @param operand what the value is compared with; empty if the type needs no operand
+ * @param returnsValue whether the result includes the checked value
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier of bytes; it is not compared
+@SuppressWarnings("ArrayRecordComponent") // only carries bytes and is never compared
 public record Check(byte[] sortKey, CasCheckType type, byte[] operand, boolean returnsValue) {
     private static final byte[] NO_OPERAND = {};
 
-    /** A check of any type; the types are the protocol's. */
+    /** Creates a check of any type that the protocol defines. */
     public static Check of(byte[] sortKey, CasCheckType type, byte[] operand) {
         return new Check(sortKey, type, operand, false);
     }
 
-    /** Passes always: for the value that {@link #returningValue} brings. */
+    /** Always passes. Combine it with {@link #returningValue} to read the row's previous value. */
     public static Check none(byte[] sortKey) {
         return of(sortKey, CasCheckType.CT_NO_CHECK, NO_OPERAND);
     }
 
-    /** There is no such row. */
+    /** Passes if the row does not exist. */
     public static Check missing(byte[] sortKey) {
         return of(sortKey, CasCheckType.CT_VALUE_NOT_EXIST, NO_OPERAND);
     }
 
-    /** There is no such row, or its value is empty. */
+    /** Passes if the row does not exist or its value is empty. */
     public static Check missingOrEmpty(byte[] sortKey) {
         return of(sortKey, CasCheckType.CT_VALUE_NOT_EXIST_OR_EMPTY, NO_OPERAND);
     }
 
-    /** There is such a row. */
+    /** Passes if the row exists. */
     public static Check exists(byte[] sortKey) {
         return of(sortKey, CasCheckType.CT_VALUE_EXIST, NO_OPERAND);
     }
 
-    /** The row has exactly this value. */
+    /** Passes if the row has exactly this value. */
     public static Check equalTo(byte[] sortKey, byte[] value) {
         return of(sortKey, CasCheckType.CT_VALUE_BYTES_EQUAL, value);
     }
 
-    /** The same check, whose answer brings the value that was checked. */
+    /** Returns a copy of this check whose result includes the checked value. */
     public Check returningValue() {
         return new Check(sortKey, type, operand, true);
     }

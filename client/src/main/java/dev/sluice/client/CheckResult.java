@@ -3,9 +3,9 @@ package dev.sluice.client;
 import java.util.Optional;
 
 /**
- * What became of a checked write.
+ * The result of a conditional write.
  *
- * @param passed whether the check held, and so the write was carried out
- * @param value of the row before the write, if the check asked for it and there is such a row
+ * @param passed whether the check passed and the write was applied
+ * @param value the checked row's value before the write; empty if it was not requested or the row did not exist
  */
 public record CheckResult(boolean passed, Optional<byte[]> value) {}

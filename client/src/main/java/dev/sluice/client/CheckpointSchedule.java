@@ -4,19 +4,19 @@ import dev.sluice.wire.admin.BackupSchedule;
 import java.util.List;
 
 /**
- * When checkpoints of an app are written by themselves, and how long they stay.
+ * The schedule and retention of an app's automatic checkpoints. Immutable.
  *
- * @param directory as a person would look for it
- * @param everySeconds from the beginning of one to that of the next; 0: at times of the day
- * @param at {@code hh:mm}
- * @param zone of these times
- * @param keep so many of the newest stay
- * @param keepSeconds each stays at least so long
- * @param isOff none is written for now
- * @param nextMs when the next one is due, since 1970; 0 if it is off
- * @param waitsFor why one that is due has not begun, or empty
- * @param policy the backup policy that it is of, or empty
- * @param fullEverySeconds the first checkpoint of each such period is full; 0: never
+ * @param directory the destination, in human-readable form
+ * @param everySeconds the interval between checkpoint starts; 0 if the schedule uses times of day
+ * @param at the times of day, as {@code hh:mm}
+ * @param zone the time zone of {@code at}
+ * @param keep the number of newest checkpoints to retain
+ * @param keepSeconds the minimum time to retain each checkpoint
+ * @param isOff whether the schedule is suspended
+ * @param nextMs when the next checkpoint is due, in Unix milliseconds; 0 if the schedule is suspended
+ * @param waitsFor why a due checkpoint has not started, or empty
+ * @param policy the backup policy that the schedule belongs to, or empty
+ * @param fullEverySeconds the first checkpoint of each such period is a full one; 0 disables this
  */
 public record CheckpointSchedule(
         String app,

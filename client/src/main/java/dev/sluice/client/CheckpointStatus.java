@@ -4,19 +4,19 @@ import dev.sluice.wire.admin.BackupItem;
 import java.util.List;
 
 /**
- * The last checkpoint of an app, being written or ended.
+ * The status of an app's latest checkpoint, running or ended. Immutable.
  *
- * @param place where it lies, as a person would look for it
- * @param startedAtMs since 1970
- * @param endedAtMs since 1970; 0 while it is being written
- * @param failure why there is none; empty if there is one, or will be
- * @param rows written so far
- * @param rowsTotal as the engines guess; those that there are, once it has ended
- * @param bytes of keys and values so far; those of the files, once it has ended
- * @param bytesPerSecond over the last seconds
- * @param secondsLeft about; -1 while that is not known
- * @param isPaused nothing is written until somebody says so
- * @param partitions while it is being written, by index
+ * @param place the checkpoint's location, in human-readable form
+ * @param startedAtMs the start time in Unix milliseconds
+ * @param endedAtMs the end time in Unix milliseconds; 0 while running
+ * @param failure why the checkpoint did not complete; empty if it is complete or still running
+ * @param rows the rows written so far
+ * @param rowsTotal an estimate while running; the exact count after the end
+ * @param bytes the key and value bytes written so far; the size of the files after the end
+ * @param bytesPerSecond the throughput over the last few seconds
+ * @param secondsLeft the estimated remaining time; -1 if unknown
+ * @param isPaused whether the checkpoint is paused
+ * @param partitions the progress of each partition while running, by index
  */
 public record CheckpointStatus(
         String app,
@@ -36,7 +36,7 @@ public record CheckpointStatus(
         partitions = List.copyOf(partitions);
     }
 
-    /** One that is not paused, and of which no speed is known. */
+    /** Creates a status that is not paused and has no throughput or time estimate. */
     public CheckpointStatus(
             String app,
             long epoch,
@@ -52,12 +52,12 @@ public record CheckpointStatus(
     }
 
     /**
-     * How far a partition is.
+     * The progress of one partition.
      *
-     * @param writer the member that writes it; empty while none lives
+     * @param writer the member that writes the partition; empty while no member is alive
      * @param state asked, waiting, writing, written, failed or paused
-     * @param message why it had to be tried again, or empty
-     * @param waitsFor why nothing of it is written now, or empty
+     * @param message the reason for the last retry, or empty
+     * @param waitsFor why the partition is not being written right now, or empty
      */
     public record Partition(
             String writer,
@@ -68,7 +68,7 @@ public record CheckpointStatus(
             String message,
             long bytesPerSecond,
             String waitsFor) {
-        /** One that waits for nothing. */
+        /** Creates an entry with no throughput and no wait reason. */
         public Partition(String writer, String state, long rows, long rowsTotal, long bytes, String message) {
             this(writer, state, rows, rowsTotal, bytes, message, 0, "");
         }
@@ -78,12 +78,12 @@ public record CheckpointStatus(
         return endedAtMs != 0;
     }
 
-    /** True once it can be restored. */
+    /** Returns whether the checkpoint has succeeded and can be restored. */
     public boolean isComplete() {
         return isEnded() && failure.isEmpty();
     }
 
-    /** How far it is. */
+    /** Returns the progress from 0 to 100. Only a complete checkpoint reports 100. */
     public int percent() {
         if (isComplete()) {
             return 100;

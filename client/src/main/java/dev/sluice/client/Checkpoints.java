@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checkpoints of apps, and apps that are restored from them. A method here calls the one of that name of {@link AsyncCheckpoints},
- * which tells the errors, and waits for it as {@link AdminClient} does.
+ * Blocking client for app checkpoints (backups), their schedules and restores. Each method waits for the method of the same name in {@link
+ * AsyncCheckpoints}, which documents the error codes, and throws {@link ClientException} on failure.
+ *
+ * <p>Thread-safe. Like {@link AdminClient}, it must not be called from a callback of one of the client's futures.
  */
 public final class Checkpoints {
     private final AsyncCheckpoints async;
@@ -18,8 +20,8 @@ public final class Checkpoints {
     }
 
     /**
-     * Makes a file set of all rows of an app, {@code <directory>/<epoch>/<app>}; returns the epoch when that has begun. What the newest
-     * checkpoint in that directory has is taken over from there.
+     * Starts a checkpoint that writes all rows of an app as a file set to {@code <directory>/<epoch>/<app>}, reusing the files of the
+     * newest checkpoint in the directory. Returns the epoch once the checkpoint has started.
      *
      * @param directory a URI such as {@code s3://bucket/path}, or an absolute path
      */
@@ -27,80 +29,80 @@ public final class Checkpoints {
         return ClientException.await(async.start(app, directory));
     }
 
-    /** The same, but all rows are written, whatever the directory has. */
+    /** Like {@link #start}, but writes a full checkpoint that reuses no files. */
     public long startFull(String app, String directory) {
         return ClientException.await(async.startFull(app, directory));
     }
 
-    /** The last checkpoint of an app; empty if there was none. */
+    /** Returns the status of the app's latest checkpoint; empty if there is no checkpoint or no such app. */
     public Optional<CheckpointStatus> query(String app) {
         return ClientException.await(async.query(app));
     }
 
-    /** The checkpoints of an app that lie where the cluster has saved it, the newest first. */
+    /** Lists an app's checkpoints in the directories that the cluster wrote them to, newest first. */
     public List<StoredCheckpoint> list(String app) {
         return ClientException.await(async.list(app));
     }
 
-    /** The same of any directory that the servers reach; with an empty name of all apps. */
+    /** Lists the checkpoints in any directory that the servers can access. An empty app name selects all apps. */
     public List<StoredCheckpoint> list(String app, String directory) {
         return ClientException.await(async.list(app, directory));
     }
 
-    /** Ends a checkpoint that is being written, and deletes what there is of it. */
+    /** Cancels the checkpoint in progress and deletes its partial output. */
     public void cancel(String app) {
         ClientException.await(async.cancel(app));
     }
 
-    /** Deletes a checkpoint that the cluster has made, unless it is the newest good one, or an app is being filled from it. */
+    /** Deletes a checkpoint that this cluster wrote. Fails if it is the newest intact one or an app is being restored from it. */
     public void delete(String app, long epoch) {
         ClientException.await(async.delete(app, epoch));
     }
 
-    /** Lets a checkpoint that is being written stand still. */
+    /** Pauses the checkpoint in progress. */
     public void pause(String app) {
         ClientException.await(async.pause(app));
     }
 
-    /** Goes on with a checkpoint that was paused. */
+    /** Resumes a paused checkpoint. */
     public void resume(String app) {
         ClientException.await(async.resume(app));
     }
 
-    /** Has checkpoints of an app written by themselves from here on, or changes when and for how long. */
+    /** Creates or updates an app's checkpoint schedule, including its retention. */
     public void setSchedule(String app, ScheduleChange change) {
         ClientException.await(async.setSchedule(app, change));
     }
 
-    /** The schedules that there are; of one app, or with an empty name of all. */
+    /** Returns the checkpoint schedule of an app, or of all apps if the name is empty. */
     public List<CheckpointSchedule> schedules(String app) {
         return ClientException.await(async.schedules(app));
     }
 
-    /** Writes no more checkpoints of an app by itself, and deletes none. */
+    /** Removes an app's schedule, which stops both automatic checkpoints and their automatic deletion. */
     public void removeSchedule(String app) {
         ClientException.await(async.removeSchedule(app));
     }
 
-    /** Has checkpoints of several apps written at the same times, as Pegasus' backup policies do. */
+    /** Adds a Pegasus backup policy, which gives several apps the same checkpoint schedule. */
     public void addPolicy(AddBackupPolicyRequest policy) {
         ClientException.await(async.addPolicy(policy));
     }
 
-    /** Changes the schedules of a policy. */
+    /** Changes the schedules of a backup policy. */
     public void modifyPolicy(ModifyBackupPolicyRequest change) {
         ClientException.await(async.modifyPolicy(change));
     }
 
-    /** The policies of these names, or all if there are none, each with so many of the newest checkpoints. */
+    /** Returns the named backup policies, or all if the list is empty, each with up to {@code checkpointsMax} of its newest checkpoints. */
     public BackupPolicies policies(List<String> names, int checkpointsMax) {
         return ClientException.await(async.policies(names, checkpointsMax));
     }
 
     /**
-     * Makes a new app of a checkpoint; returns its id when the load of its rows has begun.
+     * Restores a checkpoint into a new app. Returns the app id once the load of its rows has started.
      *
-     * @param newApp empty: the name that the app had
+     * @param newApp the name of the new app; empty for the original name
      */
     public int restore(String newApp, CheckpointSource source) {
         return ClientException.await(async.restore(newApp, source));

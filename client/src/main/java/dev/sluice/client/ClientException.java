@@ -5,9 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * A request that failed for good. The message names what was asked, of which table, key and server, and why it failed.
+ * A request failed and the client will not retry it. The message names the operation, table, key, server and cause.
  *
- * <p>After {@code ERR_TIMEOUT} and {@code ERR_NETWORK_FAILURE} a write may have been carried out all the same.
+ * <p>After {@code ERR_TIMEOUT} or {@code ERR_NETWORK_FAILURE}, a write may still have been applied.
  */
 public final class ClientException extends RuntimeException {
     private final ErrorCode error;
@@ -23,7 +23,10 @@ public final class ClientException extends RuntimeException {
         this.hint = hint;
     }
 
-    /** What a future failed with, without the wrapping that futures put around it. Of another failure: {@code ERR_UNKNOWN}. */
+    /**
+     * Unwraps the failure of a future from its {@code CompletionException}. Any other kind of failure, including the {@code
+     * ExecutionException} of {@code Future.get}, is converted to {@code ERR_UNKNOWN}.
+     */
     public static ClientException of(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -32,17 +35,17 @@ public final class ClientException extends RuntimeException {
                 : new ClientException(ErrorCode.ERR_UNKNOWN, String.valueOf(cause));
     }
 
-    /** Why it failed, in the words of the protocol. */
+    /** Returns the protocol's error code. */
     public ErrorCode error() {
         return error;
     }
 
-    /** What the server added to the error; empty if it added nothing. */
+    /** Returns the server's explanation of the error, or an empty string. */
     public String hint() {
         return hint;
     }
 
-    /** Waits for the result, and throws what the future failed with as it is. */
+    /** Waits uninterruptibly for the result. If the future failed with a runtime exception, throws that exception unwrapped. */
     public static <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();

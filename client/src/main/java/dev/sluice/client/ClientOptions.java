@@ -5,36 +5,36 @@ import dev.sluice.common.time.Backoff;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long and how the client tries. What happens after an attempt at an operation on rows:
+ * The client's timeouts, retry policy and TLS settings. Immutable; all durations must be positive. A failed attempt of a row operation is
+ * handled as follows:
  *
  * <table>
- * <caption>By error</caption>
- * <tr><th>error</th><th>means</th><th>next</th></tr>
+ * <caption>Retry behavior by error</caption>
+ * <tr><th>error</th><th>meaning</th><th>action</th></tr>
  * <tr><td>{@code ERR_INVALID_STATE}, {@code ERR_OBJECT_NOT_FOUND}, {@code ERR_INACTIVE_STATE}, {@code
- * ERR_PARENT_PARTITION_MISUSED}</td><td>not carried out: the primary is elsewhere, or there is none now</td><td>a pause, the
- * configuration is asked for, another attempt</td></tr>
- * <tr><td>{@code ERR_NOT_ENOUGH_MEMBER}, {@code ERR_CAPACITY_EXCEEDED}</td><td>not carried out: too few replicas, too many
- * writes in progress</td><td>a pause, another attempt at the same server</td></tr>
- * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>perhaps carried out</td><td>a pause, the configuration is
- * asked for, another attempt; but none at what must not be carried out twice, unless no byte of it was sent</td></tr>
- * <tr><td>all others: {@code ERR_BUSY} (throttled), {@code ERR_INVALID_DATA} (too large), {@code ERR_DISK_INSUFFICIENT},
- * {@code ERR_OPERATION_DISABLED}, {@code ERR_SPLITTING}, {@code ERR_ACL_DENY} …</td><td>not carried out</td><td>the
- * operation fails</td></tr>
+ * ERR_PARENT_PARTITION_MISUSED}</td><td>not executed: the primary has moved, or there is none</td><td>back off, refresh the partition
+ * configuration, retry</td></tr>
+ * <tr><td>{@code ERR_NOT_ENOUGH_MEMBER}, {@code ERR_CAPACITY_EXCEEDED}</td><td>not executed: too few replicas, or too many requests in
+ * progress</td><td>back off, retry on the same server</td></tr>
+ * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>possibly executed</td><td>back off, refresh the partition configuration,
+ * retry; a non-idempotent request is retried only if it was never sent</td></tr>
+ * <tr><td>all others: {@code ERR_BUSY} (throttled), {@code ERR_INVALID_DATA} (too large), {@code ERR_DISK_INSUFFICIENT}, {@code
+ * ERR_OPERATION_DISABLED}, {@code ERR_SPLITTING}, {@code ERR_ACL_DENY} …</td><td>not executed</td><td>fail</td></tr>
  * </table>
  *
- * <p>The pause before the second attempt is {@code backoffFirstMs}; it doubles from attempt to attempt up to {@code
- * backoffMaxMs}. When the pause would go beyond the deadline the operation fails with the last error.
+ * <p>The backoff starts at {@code backoffFirstMs} and doubles with each attempt, up to {@code backoffMaxMs}. If a backoff would pass the
+ * deadline, the operation fails with the last error.
  *
- * @param timeoutMs for a whole operation, all attempts together
- * @param attemptTimeoutMs for one attempt, after which the configuration is asked for again
- * @param silenceMs when an attempt has had no answer for so long, the configuration is looked at, again and again; if the
- *     primary has moved meanwhile the attempt is given up for one there (unless it must not be carried out twice)
- * @param adminTimeoutMs for a call to the meta leader, all attempts together
- * @param backoffFirstMs before the second attempt; doubles from attempt to attempt
- * @param backoffMaxMs the longest such wait
- * @param repeatsUncertainWrites whether a put or remove that may have been carried out is tried again. It then has its
- *     result, but it may have been carried out twice, with a write of somebody else between
- * @param tls for connections with TLS; null for connections without it
+ * @param timeoutMs the timeout of a whole operation, including retries
+ * @param attemptTimeoutMs the timeout of one attempt, after which the partition configuration is refreshed
+ * @param silenceMs the interval at which the configuration is refreshed while an attempt has no reply. If the primary has moved, an
+ *     idempotent request is resent to the new primary immediately
+ * @param adminTimeoutMs the timeout of a request to the meta leader, including retries
+ * @param backoffFirstMs the delay before the first retry
+ * @param backoffMaxMs the maximum delay between attempts
+ * @param repeatsUncertainWrites whether to retry a put or remove whose outcome is unknown. The write may then be applied twice, possibly
+ *     with another client's write in between
+ * @param tls the TLS settings; null for plaintext connections
  */
 public record ClientOptions(
         int timeoutMs,
@@ -56,7 +56,7 @@ public record ClientOptions(
         requirePositive("backoffMaxMs", backoffMaxMs);
     }
 
-    /** For connections without TLS. */
+    /** Creates options for plaintext connections. */
     public ClientOptions(
             int timeoutMs,
             int attemptTimeoutMs,
@@ -76,7 +76,7 @@ public record ClientOptions(
                 null);
     }
 
-    /** All connections come with TLS. */
+    /** Returns a copy that uses TLS for all connections. */
     public ClientOptions withTls(TlsSettings settings) {
         return new ClientOptions(
                 timeoutMs,
@@ -125,13 +125,13 @@ public record ClientOptions(
                 tls);
     }
 
-    /** Puts and removes that may have been carried out fail instead of being tried again. */
+    /** Returns a copy with which a put or remove whose outcome is unknown fails instead of being retried. */
     public ClientOptions withoutRepeatedWrites() {
         return new ClientOptions(
                 timeoutMs, attemptTimeoutMs, silenceMs, adminTimeoutMs, backoffFirstMs, backoffMaxMs, false, tls);
     }
 
-    /** The wait before the attempt that follows that many. */
+    /** Returns the backoff after the given number of attempts. */
     long backoffMs(int attemptsMade) {
         return new Backoff(backoffFirstMs, backoffMaxMs).delayMs(attemptsMade);
     }

@@ -1,17 +1,18 @@
 package dev.sluice.client;
 
 /**
- * How a manual compaction is to run. Immutable; the methods give a changed copy.
+ * The options of a manual compaction. Immutable; the {@code with} methods return a modified copy.
  *
- * @param targetLevel of the engine, that all rows end in: from 1 up, or -1 for the lowest that has some
- * @param bottommost also the files of the lowest level are written anew, which gives back the space of what was removed from them; costs the most
- * @param maxRunning a replica begins only while fewer than so many, of whatever apps, compact on its server. It is kept as the app's
- *     env {@code manual_compact.max_concurrent_running_count}; 0 leaves that as it is, and without it there is no limit
- * @param triggerTimeSeconds since 1970; 0: now. It names the compaction, and does not delay it: the same one again starts no
- *     other, so a start with it can be repeated
+ * @param targetLevel the RocksDB level to compact all rows into: 1 or more, or -1 for the bottommost level that has data
+ * @param bottommost whether to rewrite the bottommost level too, which reclaims the space of rows deleted from it but is the most expensive
+ *     part
+ * @param maxRunning a replica starts only while fewer than this many replicas, of any app, are compacting on its server. Stored as the env
+ *     {@code manual_compact.max_concurrent_running_count}; 0 leaves the env unchanged. Without the env there is no limit
+ * @param triggerTimeSeconds identifies the compaction, in Unix seconds; 0 for the current time. It does not delay the start. Repeating a
+ *     request with the same trigger time starts no second compaction, so it is safe to retry
  */
 public record CompactionOptions(int targetLevel, boolean bottommost, int maxRunning, long triggerTimeSeconds) {
-    /** To the lowest level that has rows, whose files stay as they are; now. */
+    /** Compacts into the bottommost level that has data, without forcing a rewrite of that level. */
     public static final CompactionOptions DEFAULTS = new CompactionOptions(-1, false, 0, 0);
 
     public CompactionOptions {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Reads at one epoch: any member that has it may answer, and whoever did is asked again. */
+/** Chooses the server for reads at one epoch. Any member that has the epoch may serve; the last one that did is preferred. */
 final class EpochReads {
     private final long epoch;
     private final Map<Gpid, HostPort> holders = new ConcurrentHashMap<>();
@@ -24,7 +24,7 @@ final class EpochReads {
         return epoch;
     }
 
-    /** Whom that attempt asks; empty if the partition has no members. */
+    /** Returns the server for the given attempt; empty if the partition has no members. */
     Optional<HostPort> server(Routing.Place place, int attempt) {
         HostPort holder = holders.get(place.gpid());
         if (holder != null

@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How far the epochs of a table are.
+ * The state of a table's epochs. Immutable.
  *
- * @param committed the newest that has ended in all partitions; 0 if none is known
- * @param wanted that is to end now; 0 if none is
- * @param behind the partitions in which it has not ended yet
- * @param intervalMs between two epochs; 0 if they end on demand only
- * @param kept epochs that are kept, and until when, in milliseconds since 1970; without those that every member of a partition has lost
- * @param unreadable kept epochs that cannot be read at present, and why
- * @param unstored kept epochs that can be read but are not on the disk of every member, and why
+ * @param committed the newest epoch that has ended in all partitions; 0 if none is known
+ * @param wanted the epoch that is currently being marked; 0 if there is none
+ * @param behind the partitions in which {@code wanted} has not ended yet
+ * @param intervalMs the interval between epochs; 0 if they are marked only on demand
+ * @param kept the kept epochs and their expiry in Unix milliseconds, excluding those that every member of a partition has lost
+ * @param unreadable the kept epochs that currently cannot be read, with the reason
+ * @param unstored the kept epochs that are readable but not yet on every member's disk, with the reason
  */
 public record EpochStatus(
         String table,

@@ -17,9 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Epochs of tables. Each partition ends an epoch at one place of its log; once all have, the epoch is committed, and {@link
- * Table#atEpoch} reads what stood there. Several tables can have one in common. A bulk load ends one, too: its rows are there in all
- * partitions, or in none.
+ * Creates, keeps and queries epochs, the snapshot points of tables. Each partition ends an epoch at one position in its log. Once all
+ * partitions have done so, the epoch is committed and {@link Table#atEpoch} can read the table as of that point. Several tables can share
+ * an epoch. A bulk load also ends an epoch, so a read at an epoch sees the load's rows in all partitions or in none.
+ *
+ * <p>Thread-safe and non-blocking. Timeouts, common errors and callback rules are those of {@link AsyncAdminClient}.
  */
 public final class Epochs {
     /** The server waits 1.5 seconds for the copies before each answer. */
@@ -34,9 +36,9 @@ public final class Epochs {
     }
 
     /**
-     * Ends an epoch in all of these tables now; completes with it once it is committed.
+     * Ends one shared epoch in the given tables now. Completes with the epoch once it is committed.
      *
-     * <p>Fails with {@code ERR_TIMEOUT} if a partition does not answer, with {@code ERR_INVALID_STATE} while a load becomes visible,
+     * <p>Fails with {@code ERR_TIMEOUT} if a partition does not respond, with {@code ERR_INVALID_STATE} while a load is being published,
      * and with {@code ERR_APP_NOT_EXIST} if there is no such table.
      */
     public CompletableFuture<Long> mark(List<String> tables) {
@@ -49,7 +51,7 @@ public final class Epochs {
                 .thenApply(MarkEpochResponse::getEpoch);
     }
 
-    /** The newest epoch that is committed in all of these tables. Fails with {@code ERR_OBJECT_NOT_FOUND} if none is known. */
+    /** Returns the newest epoch that is committed in all given tables. Fails with {@code ERR_OBJECT_NOT_FOUND} if none is known. */
     public CompletableFuture<Long> committed(List<String> tables) {
         return ask(tables).thenApply(reply -> {
             if (reply.getCommon() == 0) {
@@ -60,7 +62,7 @@ public final class Epochs {
         });
     }
 
-    /** How far the epochs of these tables are; of all if none is named. */
+    /** Returns the epoch status of the given tables, or of all tables if the list is empty. */
     public CompletableFuture<List<EpochStatus>> query(List<String> tables) {
         return ask(tables)
                 .thenApply(reply -> reply.getApps().stream()
@@ -83,11 +85,11 @@ public final class Epochs {
     }
 
     /**
-     * Keeps a committed epoch of a table, at most 16 of them, so that readers find it until then; {@link Long#MAX_VALUE}: until {@link
-     * #release}. Every member copies the epoch's rows to its disk. This method waits a few seconds for the copies at most; {@link
-     * #keepAndAwaitStored} waits for all of them.
+     * Keeps a committed epoch readable until {@code untilMs} (Unix milliseconds), or until {@link #release} if that is {@link
+     * Long#MAX_VALUE}. A table can keep at most 16 epochs. Every member copies the epoch's rows to its disk. This method waits at most a
+     * few seconds for the copies; {@link #keepAndAwaitStored} waits for all of them.
      *
-     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if it is none of the last ones, or a partition no longer has it; with {@code
+     * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the epoch is not a recent one, or a partition no longer has it; with {@code
      * ERR_TRY_AGAIN} if a partition has no live member that is known to have it.
      */
     public CompletableFuture<Void> keep(String table, long epoch, long untilMs) {
@@ -97,9 +99,9 @@ public final class Epochs {
     }
 
     /**
-     * As {@link #keep}, but completes only when every member has its copy, so that the epoch survives restarts.
+     * Like {@link #keep}, but completes with an empty result only when every member has its copy, so that the epoch survives restarts.
      *
-     * <p>Completes earlier, with the cause, if a copy cannot be made at present. The epoch is kept then too, and the members keep trying.
+     * <p>If a copy cannot be made at present, completes early with the reason. The epoch is still kept, and the members keep trying.
      */
     public CompletableFuture<Optional<String>> keepAndAwaitStored(String table, long epoch, long untilMs) {
         CompletableFuture<Optional<String>> result = new CompletableFuture<>();
@@ -143,7 +145,7 @@ public final class Epochs {
                 KeepEpochResponse::getHint);
     }
 
-    /** Keeps an epoch no longer than others; nothing happens if it was not kept. */
+    /** Releases a kept epoch, which then expires like any other. Does nothing if the epoch was not kept. */
     public CompletableFuture<Void> release(String table, long epoch) {
         return keep(table, epoch, 0);
     }

@@ -8,13 +8,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes as a person reads and writes them: UTF-8 text, and {@code \xNN} for what is not text; {@code \\} is a
- * backslash.
+ * Converts between bytes and readable text. Printable UTF-8 stays as it is, other bytes become {@code \xNN}, and a backslash becomes {@code
+ * \\}. Thread-safe.
  */
 public final class EscapedBytes {
     private EscapedBytes() {}
 
-    /** Bytes that {@link #parse} turns back into the same bytes. */
+    /** Returns the escaped text, which {@link #parse} converts back to the same bytes. */
     public static String print(byte[] bytes) {
         String text = decode(bytes);
         StringBuilder escaped = new StringBuilder();
@@ -40,7 +40,7 @@ public final class EscapedBytes {
         return escaped.toString();
     }
 
-    /** Throws {@link IllegalArgumentException} for a backslash that begins no known escape. */
+    /** Converts escaped text to bytes. Throws {@link IllegalArgumentException} for an invalid escape sequence. */
     public static byte[] parse(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         int i = 0;

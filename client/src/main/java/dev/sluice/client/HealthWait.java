@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for an app's configuration until every partition has all its replicas. */
+/** Polls an app's configuration until every partition has all its replicas. */
 final class HealthWait implements Pauses.Paused {
     private static final long INTERVAL_MS = 50;
 
@@ -38,7 +38,7 @@ final class HealthWait implements Pauses.Paused {
 
     @Override
     public void goOn() {
-        if (!healthy.isDone()) { // given up by who waits
+        if (!healthy.isDone()) { // the caller may have cancelled
             ask();
         }
     }
@@ -87,7 +87,7 @@ final class HealthWait implements Pauses.Paused {
         }
     }
 
-    /** In the words of the servers that do not serve, as the leader has heard them; empty if it cannot tell. */
+    /** Fetches the errors that replica servers reported to the meta leader; empty if they are unavailable. */
     private CompletableFuture<String> reasons(@Nullable QueryConfigResponse config) {
         if (config == null) {
             return CompletableFuture.completedFuture("");

@@ -4,14 +4,14 @@ import dev.sluice.common.HostPort;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What the meta servers said to one call that looks for their leader. Safe for use by several threads. */
+/** Records the meta servers' responses during one leader search, to explain a failure. Thread-safe. */
 final class LeaderSearch {
     private static final String MANUAL = "docs/meta-servers.md";
 
     private final Set<HostPort> answering = new TreeSet<>();
     private final Set<HostPort> silent = new TreeSet<>();
 
-    /** That server answers, and knows no leader. */
+    /** The server responded but knows no leader. */
     synchronized void onNoLeader(HostPort server) {
         answering.add(server);
         silent.remove(server);
@@ -22,13 +22,13 @@ final class LeaderSearch {
         answering.remove(server);
     }
 
-    /** Somebody leads, or did a moment ago. */
+    /** A server named a current or recent leader. */
     synchronized void onLeaderNamed() {
         answering.clear();
         silent.clear();
     }
 
-    /** Why the call found no leader; the reason given if nobody answered who could know. */
+    /** Explains why no leader was found. Returns {@code reason} unless a server responded without knowing a leader. */
     synchronized String explain(String reason) {
         if (answering.isEmpty()) {
             return reason;

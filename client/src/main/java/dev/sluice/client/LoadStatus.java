@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * How a load is going, or how the last one went.
+ * The status of an app's current or most recent bulk load.
  *
- * @param error why it failed; {@code ERR_OK} if it did not
- * @param loading false: this is the result of the last load
- * @param status of the app; {@code BLS_INVALID} if there was no load
- * @param hint what the server adds, for a person; may be empty
- * @param details what the hint says, as values; empty where the server tells none
+ * @param error why the load failed; {@code ERR_OK} if it did not
+ * @param loading true while the load is in progress; false if this is the result of the last load
+ * @param status the app's load status; {@code BLS_INVALID} if there was no load
+ * @param hint a human-readable message from the server; may be empty
+ * @param details the hint in structured form; empty if the server sent none
  */
 public record LoadStatus(
         String app,
@@ -33,7 +33,7 @@ public record LoadStatus(
         String hint,
         Optional<Details> details) {
 
-    /** Without details. */
+    /** Creates a status without details. */
     public LoadStatus(
             String app,
             ErrorCode error,
@@ -46,30 +46,30 @@ public record LoadStatus(
     }
 
     /**
-     * Why a load is not further.
+     * The download progress of a load and what it is waiting for.
      *
-     * @param transfer while files are copied
-     * @param waiting why a partition is not further, by index; of the first ones
-     * @param moreWaiting partitions beside those
-     * @param note what concerns the whole load; may be empty
+     * @param transfer the download progress, present while files are being copied
+     * @param waiting the wait reasons of the first few waiting partitions, by partition index
+     * @param moreWaiting the number of further waiting partitions
+     * @param note a message about the whole load; may be empty
      */
     public record Details(Optional<Transfer> transfer, Map<Integer, String> waiting, int moreWaiting, String note) {}
 
     /**
-     * How far the copying is.
+     * The download progress of a load.
      *
-     * @param secondsLeft about; -1 while that is not known
+     * @param secondsLeft the estimated remaining time; -1 if unknown
      */
     public record Transfer(long bytesDone, long bytesTotal, long bytesPerSecond, long secondsLeft) {
-        /** 0 to 100. */
+        /** Returns the progress from 0 to 100. */
         public int percent() {
             return bytesTotal <= 0 ? 0 : (int) Math.min(100, 100.0 * bytesDone / bytesTotal);
         }
     }
 
-    /** How one partition is going, with what its replicas reported last. */
+    /** The status of one partition and the latest report of each of its replicas. */
     public record Partition(BulkLoadStatus status, Map<HostPort, PartitionBulkLoadState> replicas) {
-        /** 0 to 100: the replicas' progress over the number of replicas there should be. */
+        /** Returns the download progress from 0 to 100, averaged over the expected number of replicas. */
         public int downloadPercent(int maxReplicaCount) {
             int sum = replicas.values().stream()
                     .mapToInt(PartitionBulkLoadState::getDownloadProgress)
@@ -77,7 +77,7 @@ public record LoadStatus(
             return maxReplicaCount <= 0 ? 0 : Math.min(100, sum / maxReplicaCount);
         }
 
-        /** True if every replica has ingested. */
+        /** Returns whether every listed replica has ingested its files; false if none is listed. */
         public boolean isIngested() {
             return !replicas.isEmpty()
                     && replicas.values().stream()
@@ -89,12 +89,12 @@ public record LoadStatus(
         }
     }
 
-    /** True if the load has come to its end: the cluster is done with it, whatever the end was. */
+    /** Returns whether the load has ended, successfully or not. */
     public boolean isEnded() {
         return !loading;
     }
 
-    /** 0 to 100, over all partitions; 100 once every partition has been downloaded. */
+    /** Returns the download progress from 0 to 100, averaged over all partitions. */
     public int downloadPercent() {
         return (int) partitions.stream()
                 .mapToInt(partition -> switch (partition.status()) {
@@ -105,7 +105,7 @@ public record LoadStatus(
                 .orElse(0);
     }
 
-    /** 0 to 100: how many partitions have ingested. */
+    /** Returns the percentage of partitions that have ingested their files. */
     public int ingestPercent() {
         return (int) partitions.stream()
                 .mapToInt(partition ->

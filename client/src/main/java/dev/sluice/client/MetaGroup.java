@@ -24,18 +24,17 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta servers: finds the leader and sends it requests, until the reply comes from a leader or the time is over.
+ * Finds the meta leader and sends requests to it, retrying until a leader replies or the deadline passes.
  *
- * <p>A server that cannot be reached is followed by the next in the list; one that is not ready yet is asked again. A
- * follower names the leader in its answer to a query of a configuration only, so that it is asked for one if something
- * else was refused. The leader that it names joins the list if it was unknown: any one server leads to the whole group. While a
- * server is silent the others are asked who leads. The leader says now and then who is in the group.
+ * <p>An unreachable server is skipped for the next in the list. A follower names the leader only in its reply to a configuration query, so
+ * one is sent after any other request is redirected. An unknown leader is added to the list, so any one server suffices to discover the
+ * group. While a server does not respond, the others are asked for the leader. The member list is refreshed periodically.
  */
 final class MetaGroup {
-    /** The leader is asked so often who is in the group, by clients that have something to ask it. */
+    /** The interval at which an active client refreshes the member list. */
     private static final long LEARN_MS = 60_000;
 
-    /** A leader that is gone is noticed that much later, so it is not the whole time of the call. */
+    /** The attempt timeout multiplier of {@code callUntilServed}. It is bounded because it delays detecting a dead leader. */
     private static final int SERVED_TIMES = 3;
 
     private final RpcClient rpc;
@@ -63,13 +62,13 @@ final class MetaGroup {
         return servers;
     }
 
-    /** Sends what does no harm if it is carried out twice. */
+    /** Sends an idempotent request, with retries. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(
             String what, Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         return new Call<>(what, code, request, errorOf, true, options.attemptTimeoutMs()).start();
     }
 
-    /** The same for what is answered only once clients are served accordingly: an attempt may take longer. */
+    /** Like {@code call} with a longer attempt timeout, for requests that are answered only after the change is in effect for clients. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callUntilServed(
             String what, Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         return new Call<>(what, code, request, errorOf, true, (int)
@@ -77,10 +76,7 @@ final class MetaGroup {
                 .start();
     }
 
-    /**
-     * Sends what must not be carried out twice: first finds the leader, then sends to it, and gives up if the connection
-     * fails then.
-     */
+    /** Sends a non-idempotent request. Finds the leader first, and does not retry if the request then times out or the connection fails. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callOnce(
             String what, Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         return call(what, AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest(), ClusterInfoResponse::getErr)
@@ -99,7 +95,7 @@ final class MetaGroup {
         private final CompletableFuture<R> result = new CompletableFuture<>();
         private final LeaderSearch search = new LeaderSearch();
         private volatile int attempts;
-        /** The attempt that is under way, 0 between two. */
+        /** The number of the attempt in flight; 0 between attempts. */
         private int open;
 
         Call(
@@ -136,7 +132,7 @@ final class MetaGroup {
             HostPort target = leader;
             int attempt = begin();
             long left = Math.max(1, deadlineMs - loop.nowMs());
-            // What cannot be repeated gets all the time there is: a second attempt will not follow.
+            // A non-idempotent request gets all the remaining time, because it will not be retried.
             long timeout = harmlessTwice ? Math.min(left, attemptMsMax) : left;
             RequestHeader header = RequestHeader.toServer((int) timeout);
             CompletableFuture<R> answer = harmlessTwice
@@ -160,14 +156,14 @@ final class MetaGroup {
             return open;
         }
 
-        /** True for whoever ends this attempt first. */
+        /** Returns true only for the first caller that ends this attempt. */
         private synchronized boolean end(int attempt) {
             boolean first = open == attempt;
             open = first ? 0 : open;
             return first;
         }
 
-        /** The machine of a server that is gone does not even refuse; the others know sooner who leads now. */
+        /** Asks the other servers for the leader. A dead host does not even refuse connections, so this is faster than a timeout. */
         private void lookElsewhere(HostPort silent, int attempt) {
             List<HostPort> others =
                     servers.stream().filter(server -> !server.equals(silent)).toList();
@@ -190,7 +186,7 @@ final class MetaGroup {
                     }
                 }
                 case ERR_SERVICE_NOT_ACTIVE -> {
-                    // It leads no more, perhaps, and has not noticed yet.
+                    // The server may have lost its leadership without noticing yet.
                     passOver(target);
                     search.onNoLeader(target);
                     retry(true, error, target + " is not ready to serve");
@@ -222,7 +218,7 @@ final class MetaGroup {
                 search.onNoLeader(target);
                 passOver(target);
             }
-            // A full round without a leader means that there is none now.
+            // Back off after a full round without a leader: none is elected at the moment.
             boolean wait = named.isEmpty() && attempts % servers.size() == 0;
             retry(wait, ErrorCode.ERR_FORWARD_TO_OTHERS, target + " is not the leader");
         }
@@ -267,7 +263,7 @@ final class MetaGroup {
         leader = named;
     }
 
-    /** Who is in the group changes while this client runs. */
+    /** Refreshes the member list, which can change while the client runs. */
     private void learn(TBase<?, ?> reply) {
         if (reply instanceof ClusterInfoResponse info) {
             synchronized (this) {
@@ -281,7 +277,7 @@ final class MetaGroup {
         }
     }
 
-    /** The next in the list is asked next, unless somebody has moved on already. */
+    /** Advances to the next server in the list, unless another call already did. */
     private void passOver(HostPort target) {
         if (leader.equals(target)) {
             List<HostPort> known = servers;

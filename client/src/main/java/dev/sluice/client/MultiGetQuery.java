@@ -4,7 +4,9 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.FilterType;
 import dev.sluice.wire.data.MultiGetRequest;
 
-/** Which rows of a hash key to read: by default all of them. Immutable; the methods give a changed copy. */
+/**
+ * Selects the rows of a hash key for a multi-get. Immutable and thread-safe; each method returns a modified copy. Arrays are not copied.
+ */
 public final class MultiGetQuery {
     private final MultiGetRequest request;
 
@@ -12,49 +14,49 @@ public final class MultiGetQuery {
         this.request = request;
     }
 
-    /** All rows. */
+    /** Returns a query for all rows. */
     public static MultiGetQuery all() {
         return new MultiGetQuery(new MultiGetRequest().setStartInclusive(true));
     }
 
-    /** From that sort key on. */
+    /** Sets the lower bound of the sort keys. */
     public MultiGetQuery from(byte[] sortKey, boolean inclusive) {
         return new MultiGetQuery(copy().setStartSortKey(Blob.of(sortKey)).setStartInclusive(inclusive));
     }
 
-    /** Up to that sort key; an empty one means to the end. */
+    /** Sets the upper bound of the sort keys; an empty key means no upper bound. */
     public MultiGetQuery to(byte[] sortKey, boolean inclusive) {
         return new MultiGetQuery(copy().setStopSortKey(Blob.of(sortKey)).setStopInclusive(inclusive));
     }
 
-    /** Only sort keys that the filter lets through. */
+    /** Selects only rows whose sort key matches the filter. */
     public MultiGetQuery filter(FilterType type, byte[] pattern) {
         return new MultiGetQuery(copy().setSortKeyFilterType(type).setSortKeyFilterPattern(Blob.of(pattern)));
     }
 
-    /** At most that many rows; 0: the server's limit. */
+    /** Limits the number of rows; 0 for the server's limit. */
     public MultiGetQuery maxRows(int rows) {
         return new MultiGetQuery(copy().setMaxKvCount(rows));
     }
 
-    /** About that many bytes at most; 0: the server's limit. */
+    /** Limits the approximate size of the result in bytes; 0 for the server's limit. */
     public MultiGetQuery maxBytes(int bytes) {
         return new MultiGetQuery(copy().setMaxKvSize(bytes));
     }
 
-    /** Values stay behind. */
+    /** Omits the values. */
     public MultiGetQuery keysOnly() {
         return new MultiGetQuery(copy().setNoValue(true));
     }
 
-    /** The last rows instead of the first when a limit cuts; the order of the answer does not change. */
+    /** Returns the last rows instead of the first if a limit truncates the result. The order of the result does not change. */
     public MultiGetQuery fromTheEnd() {
         return new MultiGetQuery(copy().setReverse(true));
     }
 
     /**
-     * What is left of this query where a limit cut its result short. Throws {@link IllegalArgumentException} if the result
-     * has no rows: nobody knows then how far the server came.
+     * Returns the query for the rows that remain after a truncated result. Throws {@link IllegalArgumentException} if the result has no
+     * rows, because the position to resume from is then unknown.
      */
     public MultiGetQuery behind(MultiGetResult cut) {
         if (cut.cells().isEmpty()) {

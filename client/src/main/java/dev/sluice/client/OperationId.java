@@ -1,8 +1,7 @@
 package dev.sluice.client;
 
 /**
- * Identifies one load, app checkpoint or manual compaction, whatever happens to the name of its app. Internal, see {@link
- * OperationTracker}.
+ * Identifies one load, app checkpoint or manual compaction, even if its app is renamed. Internal, see {@link OperationTracker}.
  *
  * @param app the name of the app when the operation was started or found
  * @param appId 0 if the server did not report it, as earlier releases do not

@@ -9,8 +9,10 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What an operator of a cluster does with its partitions by hand: moves, lost partitions, a lost meta group. A method here calls
- * the one of that name of {@link AsyncOperations}, which tells the errors, and waits for it as {@link AdminClient} does.
+ * Blocking client for manual partition moves and for recovering lost partitions or a lost meta group. Each method waits for the method of
+ * the same name in {@link AsyncOperations}, which documents the error codes, and throws {@link ClientException} on failure.
+ *
+ * <p>Thread-safe. Like {@link AdminClient}, it must not be called from a callback of one of the client's futures.
  */
 public final class Operations {
     private final AsyncOperations async;
@@ -20,40 +22,40 @@ public final class Operations {
     }
 
     /**
-     * Has the primary, or the place of a member, of a partition moved; returns when the move begins, before it ends.
+     * Moves the primary role or a replica of a partition to another node. Returns once the move has started.
      *
-     * @param from the primary, or for {@code COPY_SECONDARY} the secondary that is to leave
-     * @param to the next primary, a secondary for {@code MOVE_PRIMARY}; for the others a node that is no member
+     * @param from the primary; for {@code COPY_SECONDARY}, the secondary to remove
+     * @param to a secondary for {@code MOVE_PRIMARY}; otherwise a node that is not a member
      */
     public void move(Gpid gpid, BalancerRequestType type, HostPort from, HostPort to) {
         ClientException.await(async.move(gpid, type, from, to));
     }
 
     /**
-     * Proposes one change of a partition.
+     * Proposes a single change to a partition's configuration.
      *
-     * @param type {@code CT_ASSIGN_PRIMARY} makes the node the only member of a partition of which no member is left: what
-     *     only those had is lost
-     * @param force with {@code CT_ASSIGN_PRIMARY}: also if the node has nothing of the partition
+     * @param type the change. {@code CT_ASSIGN_PRIMARY} makes the node the only member of a partition that has lost all members; writes
+     *     that only those members had are lost
+     * @param force allows {@code CT_ASSIGN_PRIMARY} even if the node has no data of the partition
      */
     public void propose(Gpid gpid, ConfigType type, HostPort target, HostPort node, boolean force) {
         ClientException.await(async.propose(gpid, type, target, node, force));
     }
 
     /**
-     * The partitions of which no member is left, and what nodes hold of them.
+     * Lists the partitions that have lost all members, and the data that each node still has of them.
      *
-     * @param scope app id and partition index; −1 for all of either
+     * @param scope the app id and partition index; -1 is a wildcard for either
      */
     public List<DddPartitionInfo> diagnose(Gpid scope) {
         return ClientException.await(async.diagnose(scope));
     }
 
     /**
-     * Rebuilds a lost meta group from what these replica servers hold, and returns what was left out.
+     * Rebuilds the state of a lost meta group from the given replica servers. Returns a description of what was skipped.
      *
-     * @param skipBadNodes those that are not there are left out; otherwise nothing is done without them
-     * @param skipLostPartitions those of which nothing is left begin empty; otherwise nothing is done
+     * @param skipBadNodes whether to skip unavailable nodes instead of failing
+     * @param skipLostPartitions whether to recreate partitions without any surviving data as empty instead of failing
      */
     public String recover(Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions) {
         return ClientException.await(async.recover(nodes, skipBadNodes, skipLostPartitions));

@@ -1,14 +1,14 @@
 package dev.sluice.client;
 
-/** What became of one operation of a batch. */
+/** The result or failure of one operation in a batch. */
 public sealed interface Outcome<T> {
-    /** It succeeded. */
+    /** The operation succeeded. */
     record Done<T>(T result) implements Outcome<T> {}
 
-    /** It failed; the others of the batch may have succeeded. */
+    /** The operation failed. Other operations in the batch may have succeeded. */
     record Failed<T>(ClientException why) implements Outcome<T> {}
 
-    /** The result. Throws what the operation failed with. */
+    /** Returns the result, or throws the operation's {@link ClientException}. */
     default T resultOrThrow() {
         if (this instanceof Done<T> done) {
             return done.result();

@@ -14,12 +14,11 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to the primary of a partition, tried until it is answered, cannot be, or the time is over. Attempts follow
- * each other; while one has no answer for long, the configuration is looked at, and if the primary has moved the next
- * attempt goes there at once.
+ * One request to a partition, retried until it succeeds, fails permanently or times out. While an attempt of an idempotent request gets no
+ * reply, the routing table is refreshed; if the primary has moved, the next attempt goes there immediately.
  */
 final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
-    /** What the calls of one table share. */
+    /** The state shared by all calls of one table. */
     record Context(
             Routing routing,
             RpcClient rpc,
@@ -45,7 +44,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private final long deadlineMs;
     private final CompletableFuture<R> result = new CompletableFuture<>();
     private int attempts;
-    /** Whether the last attempt still counts: one that is given up for the next may only bring the result. */
+    /** Whether the latest attempt is in flight. An abandoned attempt may still deliver a result, but its failure is ignored. */
     private boolean attempting;
 
     private boolean refreshNext;
@@ -85,7 +84,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     }
 
     private void ask(int attempt, CompletableFuture<Routing.Snapshot> routing) {
-        // Operations share the question, which has a time limit of its own: each needs its deadline beside it.
+        // The routing query is shared and has its own timeout, so each operation must enforce its deadline separately.
         EventLoop.Timer deadline = routing.isDone()
                 ? () -> {}
                 : context.loop().schedule(deadlineMs - context.loop().nowMs(), () -> onNoConfigurationInTime(attempt));
@@ -142,7 +141,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         });
     }
 
-    /** The server of an attempt is silent: perhaps it is the primary no longer. */
+    /** Checks whether the primary has moved, because the attempt has had no reply for a while. */
     private void onSilence(int attempt, Routing.Place asked) {
         if (!isUnderWay(attempt)) {
             return;
@@ -236,7 +235,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         return ++attempts;
     }
 
-    /** True for the first who ends that attempt, and so says what comes next. */
+    /** Returns true only for the first caller that ends the attempt; that caller decides the next step. */
     private synchronized boolean end(int attempt) {
         boolean first = isUnderWay(attempt);
         attempting &= !first;

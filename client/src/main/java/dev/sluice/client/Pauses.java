@@ -4,7 +4,7 @@ import dev.sluice.common.time.EventLoop;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What waits between two attempts: goes on when its time has come, or ends with the client. */
+/** Schedules delayed retries, and fails those that are still waiting when the client closes. */
 final class Pauses {
     private final EventLoop loop;
     private final Set<Paused> paused = ConcurrentHashMap.newKeySet();
@@ -14,14 +14,14 @@ final class Pauses {
         this.loop = loop;
     }
 
-    /** One that waits; exactly one of the two is called for each pause. */
+    /** A waiting operation. Exactly one of the two methods is called for each pause. */
     interface Paused {
         void goOn();
 
         void onClosed();
     }
 
-    /** One is in one pause at a time. */
+    /** An operation may have only one pending pause. */
     void pause(long delayMs, Paused one) {
         paused.add(one);
         if (closed) {

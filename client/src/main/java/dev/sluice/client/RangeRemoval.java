@@ -8,7 +8,7 @@ import dev.sluice.wire.data.MultiRemoveRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Removes the rows of a scan of one hash key, batch by batch: what is read is removed before more is read. */
+/** Removes the rows that a scan of one hash key returns. Each batch is removed before the next is read. */
 final class RangeRemoval {
     private final Calls calls;
     private final byte[] hashKey;

@@ -1,6 +1,6 @@
 package dev.sluice.client;
 
-/** A write was asked of a table that is read at an epoch. Nothing was sent. */
+/** Thrown by a write to a read-only view from {@link Table#atEpoch}. No request was sent. */
 public final class ReadOnlyTableException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 

@@ -2,15 +2,15 @@ package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
 
-/** What to do after an attempt of a data request that failed, as the clients of Pegasus do it. */
+/** The action after a failed attempt of a data request. Matches the behavior of the Pegasus clients. */
 enum Retry {
-    /** The primary is elsewhere, or there is none now: ask for the configuration, then try again. */
+    /** The primary has moved or is missing: refresh the routing table, then retry. */
     REFRESH,
-    /** The same server will be able to soon: try again there. */
+    /** The condition is temporary: retry on the same server. */
     SAME_SERVER,
-    /** It may have been carried out: ask for the configuration, then try again only what does no harm twice. */
+    /** The request may have been executed: refresh the routing table, and retry only if it is idempotent. */
     IF_HARMLESS,
-    /** Trying again will not help, or would make it worse. */
+    /** A retry would not help, or would make things worse. */
     NEVER;
 
     static Retry after(ErrorCode error) {

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the partitions of one table are, as last heard; of two answers about a partition the one with the higher ballot
- * counts. Several requests that ask at once share one question.
+ * The cached routing table of one table. For each partition, the configuration with the higher ballot wins. Concurrent refreshes share one
+ * query. Thread-safe.
  */
 final class Routing {
     private final String table;
@@ -31,10 +31,10 @@ final class Routing {
         this.metas = metas;
     }
 
-    /** One partition. */
+    /** The configuration of one partition. */
     record Place(Gpid gpid, long ballot, Optional<HostPort> primary, List<HostPort> secondaries) {}
 
-    /** What is known of all partitions at one time. */
+    /** An immutable view of all partition configurations. */
     record Snapshot(int appId, List<Place> places) {
         int partitionCount() {
             return places.size();
@@ -44,7 +44,7 @@ final class Routing {
             return PartitionHash.partitionIndex(hash, places.size());
         }
 
-        /** Of a partition that does not exist nobody is the primary. */
+        /** A nonexistent partition is returned as one without members. */
         Place place(int partitionIndex) {
             return partitionIndex >= 0 && partitionIndex < places.size()
                     ? places.get(partitionIndex)
@@ -64,23 +64,22 @@ final class Routing {
         }
     }
 
-    /** Who is asked. */
     List<HostPort> metaServers() {
         return metas.servers();
     }
 
-    /** What is known; asks if nothing is. */
+    /** Returns the cached snapshot, fetching it first if there is none. */
     CompletableFuture<Snapshot> current() {
         return snapshot == null ? refresh() : known;
     }
 
-    /** What is known; null if nothing is. */
+    /** Returns the cached snapshot, or null. */
     @Nullable
     Snapshot currentOrNull() {
         return snapshot;
     }
 
-    /** Asks, or joins the question that is on its way. */
+    /** Queries the meta leader, or joins the query in flight. */
     CompletableFuture<Snapshot> refresh() {
         CompletableFuture<Snapshot> answer;
         synchronized (this) {

@@ -1,21 +1,20 @@
 package dev.sluice.client;
 
 /**
- * A row of a scan. The arrays are not copied.
+ * A row returned by a scan. The arrays are not copied.
  *
- * @param value empty if only keys were asked for
- * @param expiryUnixSeconds when it expires, in seconds since 1970; {@link #NEVER}, or {@link #EXPIRY_UNKNOWN} if it was not
- *     asked for
+ * @param value the value; empty if only keys were requested
+ * @param expiryUnixSeconds the expiry time in Unix seconds, {@link #NEVER}, or {@link #EXPIRY_UNKNOWN} if it was not requested
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier of bytes; it is not compared
+@SuppressWarnings("ArrayRecordComponent") // only carries bytes and is never compared
 public record Row(byte[] hashKey, byte[] sortKey, byte[] value, long expiryUnixSeconds) {
-    /** Expiry of a row that never expires. */
+    /** The expiry of a row that never expires. */
     public static final long NEVER = 0;
 
-    /** Expiry of a row of a scan that does not read expiries. */
+    /** The expiry of a row from a scan that did not request expiry times. */
     public static final long EXPIRY_UNKNOWN = -1;
 
-    /** A row whose expiry was not asked for. */
+    /** Creates a row with an unknown expiry. */
     public Row(byte[] hashKey, byte[] sortKey, byte[] value) {
         this(hashKey, sortKey, value, EXPIRY_UNKNOWN);
     }

@@ -17,14 +17,13 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * The rows of a scan: one at a time as an iterator or a stream, which block, or batch by batch with futures. Inside a
- * partition rows come in the order of their stored keys; partitions come one after the other.
+ * The rows of a scan, available through a blocking iterator or stream, or asynchronously in batches. Partitions are read one at a time,
+ * each in the order of its stored keys. The next batch is prefetched. Close a scan that is not read to the end.
  *
- * <p>Each partition is read as it is when its scan begins. If a server loses the scan meanwhile (failover, restart, more
- * than five minutes between two batches), it goes on behind the last row, with the rows as they are then. A row is never
- * given twice.
+ * <p>Each partition is read from a snapshot taken when its scan starts. If the server loses the scan (after a failover, a restart, or more
+ * than five minutes between batches), the scan resumes after the last row on a new snapshot. No row is returned twice.
  *
- * <p>For one user at a time. The next batch is asked for while one is being read. Fails with {@link ClientException}.
+ * <p>Not thread-safe. Failures are reported as {@link ClientException}.
  */
 public final class RowScan implements Iterator<Row>, AutoCloseable {
     private final CompletableFuture<Deque<ScanCursor>> cursors;
@@ -38,8 +37,8 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
     }
 
     /**
-     * The next rows, at most as many as a batch has; an empty list is the end. Not to be called before the future of the
-     * call before is complete, nor together with the iterator.
+     * Returns the next batch of rows; an empty list marks the end. Do not call it before the previous future has completed, and do not mix
+     * it with the iterator methods.
      */
     public CompletableFuture<List<Row>> nextBatch() {
         return upcoming.thenApply(rows -> {
@@ -49,12 +48,15 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         });
     }
 
-    /** Reads the rest without blocking; returns how many rows there were. The consumer runs on network threads. */
+    /**
+     * Passes the remaining rows to the consumer and completes with their count. The consumer may run on a network thread and must not
+     * block.
+     */
     public CompletableFuture<Long> forEachAsync(Consumer<? super Row> consumer) {
         return nextBatch().thenCompose(rows -> forEachAsync(rows, consumer, 0));
     }
 
-    /** Takes the batches that are there already in a loop: a call for each would fill the stack. */
+    /** Loops over batches that have already arrived, because recursion could overflow the stack. */
     private CompletableFuture<Long> forEachAsync(List<Row> first, Consumer<? super Row> consumer, long before) {
         List<Row> rows = first;
         long count = before;
@@ -71,7 +73,7 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         return CompletableFuture.completedFuture(count);
     }
 
-    /** Blocks until the next row is there. Throws {@link ClientException} if the rows cannot be read. */
+    /** Blocks until the next row is available or the scan has ended. Throws {@link ClientException} if the scan fails. */
     @Override
     public boolean hasNext() {
         while (!batch.hasNext() && !ended) {
@@ -88,18 +90,18 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         return batch.next();
     }
 
-    /** The rest of the rows; closing the stream closes the scan. */
+    /** Returns the remaining rows as a blocking stream. Closing the stream closes the scan. */
     public Stream<Row> stream() {
         Spliterator<Row> rows = Spliterators.spliteratorUnknownSize(this, Spliterator.NONNULL | Spliterator.DISTINCT);
         return StreamSupport.stream(rows, false).onClose(this::close);
     }
 
-    /** Lets the servers forget the scan. What was read already can still be taken. */
+    /** Releases the scan on the servers without waiting. The iterator can still return the rest of its current batch. */
     @Override
     public void close() {
         if (!ended) {
             ended = true;
-            // A cursor is used by one request at a time: it is closed behind the one that is under way.
+            // A cursor allows one request at a time, so close it after the request in flight.
             WhenDone.run(
                     upcoming,
                     (rows, failure) -> WhenDone.run(cursors, (left, none) -> {

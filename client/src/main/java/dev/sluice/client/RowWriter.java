@@ -9,9 +9,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes many rows with many requests in flight, but never more than a limit. Rows of one hash key that follow each other
- * go as one request. For one thread, which it blocks when the limit is reached; the first failure is thrown at the next
- * call.
+ * Writes many rows with a bounded number of requests in flight. Consecutive rows with the same hash key are batched into one request.
+ * Requests may be applied in any order. Arrays are not copied and must not be modified until {@link #flush} returns.
+ *
+ * <p>Not thread-safe. Calls block while the limit is reached. The first failure, normally a {@link ClientException}, is thrown by a later
+ * call; other rows may or may not have been written.
  */
 public final class RowWriter implements AutoCloseable {
     private static final int ROWS_PER_REQUEST_MAX = 100;
@@ -32,7 +34,7 @@ public final class RowWriter implements AutoCloseable {
         this.room = new Semaphore(requestsInFlightMax);
     }
 
-    /** Writes a row, now or with those after it. */
+    /** Buffers a row, and first sends the previously buffered rows if it cannot join their batch. */
     public void put(byte[] rowHashKey, byte[] sortKey, byte[] value) {
         if (!cells.isEmpty()
                 && (!Arrays.equals(hashKey, rowHashKey)
@@ -46,14 +48,14 @@ public final class RowWriter implements AutoCloseable {
         bytes += sortKey.length + value.length;
     }
 
-    /** Returns when all rows are written. */
+    /** Sends the buffered rows and waits until all rows are written. Throws the first failure. */
     public void flush() {
         send();
         awaitAll();
         throwFailure();
     }
 
-    /** Returns when nothing is on the way any more. A failure that a call has thrown already is not thrown again. */
+    /** Flushes the writer. If a call has already thrown a failure, only waits for the requests in flight and does not throw it again. */
     @Override
     public void close() {
         if (failureWasThrown) {
@@ -79,7 +81,7 @@ public final class RowWriter implements AutoCloseable {
                             hashKey, sending.get(0).sortKey(), sending.get(0).value())
                     : table.multiPut(hashKey, sending, 0);
         } catch (RuntimeException | Error e) {
-            room.release(); // refused before it was sent, as it would be again: these rows are dropped
+            room.release(); // rejected before sending; a retry would fail too, so the rows are dropped
             throw e;
         }
         WhenDone.run(sent, (done, failed) -> {

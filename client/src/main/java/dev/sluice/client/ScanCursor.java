@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One scan of one partition, batch by batch. If the server lost the scan (it moved, restarted, or nobody asked for a long
- * time), it goes on behind the last row. One request is under way at a time.
+ * Scans one partition in batches, with one request in flight at a time. If the server loses the scan context (failover, restart or idle
+ * timeout), the cursor resumes after the last row.
  */
 final class ScanCursor {
     private static final long NO_CONTEXT = -2;
-    /** So often a scan may be lost in a row without a row between. */
+    /** The maximum number of consecutive lost scan contexts without progress. */
     private static final int LOSSES_MAX = 10;
 
     private final Calls calls;
@@ -30,8 +30,8 @@ final class ScanCursor {
     private boolean finished;
 
     /**
-     * @param opening of this cursor alone: its start moves
-     * @param what for messages
+     * @param opening the request that opens the scan; owned by this cursor, which advances its start key
+     * @param what describes the scan in error messages
      */
     ScanCursor(Calls calls, Target target, GetScannerRequest opening, String what) {
         this.calls = calls;
@@ -45,7 +45,7 @@ final class ScanCursor {
         return finished;
     }
 
-    /** The next rows: none only at the end. */
+    /** Returns the next batch, which is empty only at the end. */
     CompletableFuture<List<KeyValue>> next() {
         if (finished) {
             return CompletableFuture.completedFuture(List.of());
@@ -53,11 +53,11 @@ final class ScanCursor {
         return ask().thenCompose(this::take);
     }
 
-    /** How many rows there are, for a cursor that counts only. */
+    /** Returns the row count of a count-only cursor. */
     CompletableFuture<Long> count() {
         return ask().thenCompose(reply -> {
             if (isLost(reply)) {
-                counted = 0; // from the start: a count does not say where it stands
+                counted = 0; // start over: a count reply has no position to resume from
                 return count();
             }
             Calls.expectOk(this::described, reply.getError(), reply.getServer());
@@ -67,7 +67,7 @@ final class ScanCursor {
         });
     }
 
-    /** Lets the server forget the scan. Not while a request is under way. */
+    /** Releases the scan context on the server. Must not be called while a request is in flight. */
     void close() {
         if (!finished && contextId >= 0) {
             calls.tell(DataRpcs.CLEAR_SCANNER, WireLong.of(contextId), target);
@@ -100,7 +100,7 @@ final class ScanCursor {
         } else {
             remember(reply);
         }
-        // Filters may have hidden all that was examined.
+        // A batch is empty if the filters rejected every examined row.
         return rows.isEmpty() && !finished ? next() : CompletableFuture.completedFuture(rows);
     }
 

@@ -5,9 +5,9 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.FilterType;
 import dev.sluice.wire.data.GetScannerRequest;
 
-/** Which rows a scan reads, and how: by default all, with values. Immutable; the methods give a changed copy. */
+/** The range, filters and batch size of a scan. Immutable and thread-safe; each method returns a modified copy. Arrays are not copied. */
 public final class ScanOptions {
-    /** Most rows of one request. */
+    /** The maximum and default number of rows per request. */
     public static final int BATCH_ROWS_MAX = 1000;
 
     private static final byte[] FIRST_KEY = {0, 0};
@@ -25,18 +25,22 @@ public final class ScanOptions {
         this.hasRange = hasRange;
     }
 
-    /** Sort keys of one hash key. An empty stop: no upper end. */
+    /** A range of sort keys within one hash key. An empty stop key means no upper bound. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Range(byte[] start, boolean startInclusive, byte[] stop, boolean stopInclusive) {
         private static final Range WHOLE = new Range(new byte[0], true, new byte[0], false);
     }
 
-    /** All rows. */
+    /** Returns options that read all rows with their values. */
     public static ScanOptions all() {
         return ALL;
     }
 
-    /** Rows per request, 1 to {@link #BATCH_ROWS_MAX}; as many are kept in memory twice. */
+    /**
+     * Sets the number of rows per request. Because of prefetching, up to two batches are held in memory.
+     *
+     * @throws IllegalArgumentException if the number is not between 1 and {@link #BATCH_ROWS_MAX}
+     */
     public ScanOptions batchRows(int rows) {
         if (rows < 1 || rows > BATCH_ROWS_MAX) {
             throw new IllegalArgumentException(
@@ -45,32 +49,32 @@ public final class ScanOptions {
         return with(copy().setBatchSize(rows));
     }
 
-    /** Values stay behind. */
+    /** Omits the values. */
     public ScanOptions keysOnly() {
         return with(copy().setNoValue(true));
     }
 
-    /** Rows say when they expire. */
+    /** Includes each row's expiry time. */
     public ScanOptions withExpiry() {
         return with(copy().setReturnExpireTs(true));
     }
 
-    /** Only rows whose hash key the filter lets through; an empty pattern lets all through. */
+    /** Selects only rows whose hash key matches the filter. An empty pattern matches all rows. */
     public ScanOptions hashKeys(FilterType type, byte[] pattern) {
         return with(copy().setHashKeyFilterType(type).setHashKeyFilterPattern(Blob.of(pattern)));
     }
 
-    /** Only rows whose sort key the filter lets through; an empty pattern lets all through. */
+    /** Selects only rows whose sort key matches the filter. An empty pattern matches all rows. */
     public ScanOptions sortKeys(FilterType type, byte[] pattern) {
         return with(copy().setSortKeyFilterType(type).setSortKeyFilterPattern(Blob.of(pattern)));
     }
 
-    /** From that sort key on. For scans of one hash key. */
+    /** Sets the lower bound of the sort keys. Valid only for scans of one hash key. */
     public ScanOptions from(byte[] sortKey, boolean inclusive) {
         return new ScanOptions(request, new Range(sortKey, inclusive, range.stop, range.stopInclusive), true);
     }
 
-    /** Up to that sort key; an empty one means to the end. For scans of one hash key. */
+    /** Sets the upper bound of the sort keys; an empty key means no upper bound. Valid only for scans of one hash key. */
     public ScanOptions to(byte[] sortKey, boolean inclusive) {
         return new ScanOptions(request, new Range(range.start, range.startInclusive, sortKey, inclusive), true);
     }
@@ -79,7 +83,7 @@ public final class ScanOptions {
         return with(copy().setOnlyReturnCount(true).setNoValue(true));
     }
 
-    /** Opens a scan of a hash key. */
+    /** Builds the request that opens a scan of one hash key. */
     GetScannerRequest ofHashKey(byte[] hashKey) {
         byte[] start = StoredKey.of(hashKey, range.start);
         boolean toTheEnd = range.stop.length == 0;
@@ -93,7 +97,7 @@ public final class ScanOptions {
                 .setFullScan(false);
     }
 
-    /** Opens a scan of a whole partition. */
+    /** Builds the request that opens a scan of a whole partition. */
     GetScannerRequest ofPartition() {
         if (hasRange) {
             throw new IllegalArgumentException("a range of sort keys: only a scan of one hash key can have it");

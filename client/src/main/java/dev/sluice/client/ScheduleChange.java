@@ -5,9 +5,12 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 
-/** What is to be different in the schedule of an app's checkpoints. What is not named stays as it is; a new one needs directory and times. */
+/**
+ * A partial update of an app's checkpoint schedule. Settings that are not specified stay unchanged; a new schedule needs a directory and
+ * either an interval or times of day. Immutable; each method returns a modified copy.
+ */
 public final class ScheduleChange {
-    /** Changes nothing yet. */
+    /** The empty change, from which others are built. */
     public static final ScheduleChange NONE = new ScheduleChange(new BackupSchedule());
 
     private final BackupSchedule wanted;
@@ -21,7 +24,7 @@ public final class ScheduleChange {
     }
 
     /**
-     * Writes them there.
+     * Sets the destination directory.
      *
      * @param directory a URI such as {@code s3://bucket/path}, or an absolute path
      */
@@ -29,31 +32,31 @@ public final class ScheduleChange {
         return new ScheduleChange(wanted.deepCopy().setPlace(directory));
     }
 
-    /** From the beginning of one to that of the next; the first one is written at once. */
+    /** Sets the interval between checkpoint starts. The first checkpoint starts immediately. */
     public ScheduleChange every(Duration time) {
         return new ScheduleChange(wanted.deepCopy().setEverySeconds(time.toSeconds()));
     }
 
     /**
-     * Writes one at each of these times of the day.
+     * Schedules a checkpoint at each of the given times of day.
      *
-     * @param times {@code hh:mm}
+     * @param times the times, as {@code hh:mm}
      */
     public ScheduleChange at(List<String> times, ZoneId zone) {
         return new ScheduleChange(wanted.deepCopy().setAt(times).setZone(zone.getId()));
     }
 
-    /** So many of the newest stay. */
+    /** Sets the number of newest checkpoints to retain. */
     public ScheduleChange keep(int count) {
         return new ScheduleChange(wanted.deepCopy().setKeep(count));
     }
 
-    /** Each stays at least so long. */
+    /** Sets the minimum time to retain each checkpoint. */
     public ScheduleChange keepFor(Duration time) {
         return new ScheduleChange(wanted.deepCopy().setKeepSeconds(time.toSeconds()));
     }
 
-    /** Writes none for now, or goes on. */
+    /** Suspends or resumes the schedule. */
     public ScheduleChange off(boolean isOff) {
         return new ScheduleChange(wanted.deepCopy().setOff(isOff));
     }

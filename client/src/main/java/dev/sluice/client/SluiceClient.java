@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A client of one cluster: its tables, and its administration. Safe for use by several threads. */
+/**
+ * The entry point to one cluster: provides its tables and admin clients. Thread-safe. Each instance owns threads and connections, so share
+ * it and close it when done.
+ */
 public final class SluiceClient implements AutoCloseable {
     private final RpcClient rpc;
     private final EventLoop loop;
@@ -25,9 +28,9 @@ public final class SluiceClient implements AutoCloseable {
     private final Map<String, Table> tables = new ConcurrentHashMap<>();
 
     /**
-     * A client of the cluster with these meta servers. Connections are made as they are needed.
+     * Creates a client on the given transport. Connections are opened on demand.
      *
-     * @param rpc closed with the client
+     * @param rpc the transport, which is closed with the client
      */
     public SluiceClient(List<HostPort> metaServers, RpcClient rpc, ClientOptions options) {
         this(metaServers, rpc, options, new ThreadEventLoop("sluice-client"));
@@ -47,8 +50,11 @@ public final class SluiceClient implements AutoCloseable {
     }
 
     /**
-     * A client of the cluster with these meta servers, over the network. Throws {@link dev.sluice.common.config.ConfigException} if
-     * a file of {@link ClientOptions#tls} cannot be used.
+     * Creates a client for the cluster with the given meta servers. Connections are opened on demand, so this succeeds even if the cluster
+     * is unreachable.
+     *
+     * @throws IllegalArgumentException if the list is empty
+     * @throws dev.sluice.common.config.ConfigException if a file in {@link ClientOptions#tls} cannot be used
      */
     public static SluiceClient connect(List<HostPort> metaServers, ClientOptions options) {
         TlsSettings settings = options.tls();
@@ -62,12 +68,15 @@ public final class SluiceClient implements AutoCloseable {
         });
     }
 
-    /** Reads {@code host:port,host:port}. Throws {@link IllegalArgumentException} for anything else. */
+    /** Parses {@code host:port,host:port}. Throws {@link IllegalArgumentException} if the list is malformed. */
     public static List<HostPort> parseServers(String list) {
         return Arrays.stream(list.split(",", -1)).map(HostPort::parse).toList();
     }
 
-    /** The table of that name. It is looked for when it is first used. */
+    /**
+     * Returns a handle for the named table without contacting the cluster. If the table does not exist, operations on the handle fail with
+     * {@code ERR_OBJECT_NOT_FOUND}.
+     */
     public Table table(String name) {
         return tables.computeIfAbsent(
                 name,
@@ -75,22 +84,22 @@ public final class SluiceClient implements AutoCloseable {
                         key, new PartitionCall.Context(new Routing(key, metas), rpc, loop, pauses, options, null))));
     }
 
-    /** The epochs of tables: moments at which all their partitions can be read together. */
+    /** Returns the client for epochs, the snapshot points at which all partitions of a table can be read. */
     public Epochs epochs() {
         return new Epochs(new AdminCalls(metas, rpc, options));
     }
 
-    /** The administration of the cluster, whose calls wait for their answers. */
+    /** Returns the blocking admin client. */
     public AdminClient admin() {
         return new AdminClient(adminAsync());
     }
 
-    /** The administration of the cluster, whose calls return at once. */
+    /** Returns the non-blocking admin client. */
     public AsyncAdminClient adminAsync() {
         return new AsyncAdminClient(new AdminCalls(metas, rpc, options), loop, pauses);
     }
 
-    /** Closes the connections; what was asked and not answered fails. */
+    /** Closes the connections and stops the client's threads. Pending requests fail with {@code ERR_NETWORK_FAILURE}. */
     @Override
     public void close() {
         pauses.close();

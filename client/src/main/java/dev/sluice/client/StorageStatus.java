@@ -2,7 +2,7 @@ package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
 
-/** The status number inside replies of the data path. */
+/** The RocksDB status codes in the replies to data requests. */
 final class StorageStatus {
     static final int OK = 0;
     static final int NOT_FOUND = 1;

@@ -3,15 +3,15 @@ package dev.sluice.client;
 import dev.sluice.wire.admin.ListedBackup;
 
 /**
- * A checkpoint as a look into its directory shows it.
+ * A checkpoint found by listing its directory. Immutable.
  *
- * @param epoch identifies it and grows from one checkpoint to the next; not a time
- * @param app that was saved, under the name that it had
- * @param place as a person would look for it
- * @param fault why it cannot be restored; empty if all of it is there
- * @param bytes of its files
- * @param parentEpoch of the checkpoint that it was compared with, to write only what had changed; 0 for none. It does not need that one
- * @param startedAtMs when it was begun, since 1970; estimated from the epoch if the cluster has no record of the checkpoint
+ * @param epoch identifies the checkpoint and increases from one to the next; not a timestamp
+ * @param app the app's name when the checkpoint was taken
+ * @param place the checkpoint's location, in human-readable form
+ * @param fault why the checkpoint cannot be restored; empty if it is complete
+ * @param bytes the total size of its files
+ * @param parentEpoch the base of an incremental checkpoint, or 0. A restore does not need the base
+ * @param startedAtMs the start time in Unix milliseconds; estimated from the epoch if the cluster has no record of the checkpoint
  */
 public record StoredCheckpoint(
         long epoch, String app, String place, String fault, long rows, long bytes, long parentEpoch, long startedAtMs) {
@@ -21,12 +21,12 @@ public record StoredCheckpoint(
         this(epoch, app, place, fault, rows, bytes, parentEpoch, epoch);
     }
 
-    /** One without a parent. */
+    /** Creates an entry without a parent. */
     public StoredCheckpoint(long epoch, String app, String place, String fault, long rows, long bytes) {
         this(epoch, app, place, fault, rows, bytes, 0);
     }
 
-    /** True if it can be restored: every file is there with its size. */
+    /** Returns whether the checkpoint can be restored: every file exists with the expected size. */
     public boolean isGood() {
         return fault.isEmpty();
     }

@@ -28,21 +28,20 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The rows of one table. Safe for use by several threads; futures complete on network threads and must not be blocked
- * there.
+ * Reads and writes the rows of one table. Thread-safe. Futures complete on the client's threads, so callbacks must not block.
  *
- * <p>A row is named by a hash key, which decides its partition, and a sort key inside it; both are bytes, and either may be
- * empty where nothing else is said. A hash key has at most 65,534 bytes, a request what the servers allow ({@code
- * max_allowed_write_size}, 1 MiB by default). Arrays are not copied: they must not be changed before the future is complete.
- * A row that has expired does not exist. A TTL is in seconds; 0 means for ever, unless the table has a default.
+ * <p>A row is identified by a hash key, which determines its partition, and a sort key. Both are byte arrays and may be empty unless stated
+ * otherwise. A hash key has at most 65,534 bytes, and a write at most the servers' {@code max_allowed_write_size} (1 MiB by default).
+ * Arrays are not copied and must not be modified until the future completes. An expired row counts as missing. TTLs are in seconds; 0 means
+ * no expiry, unless the table has a default TTL.
  *
- * <p>Futures fail with {@link ClientException}; its error says what can be done. The operation is tried again until its
- * deadline ({@link ClientOptions#timeoutMs}, or {@link #withTimeoutMs}) where that helps, see {@link ClientOptions}. A write
- * that fails with {@code ERR_TIMEOUT} or {@code ERR_NETWORK_FAILURE} may have been carried out; of increments and checked
- * writes no further attempt is made where one may have been. An argument that can never be right is an {@link IllegalArgumentException} at once.
+ * <p>Futures fail with {@link ClientException}. Transient errors are retried until the deadline ({@link ClientOptions#timeoutMs} or {@link
+ * #withTimeoutMs}) as described in {@link ClientOptions}. A write that fails with {@code ERR_TIMEOUT} or {@code ERR_NETWORK_FAILURE} may
+ * still have been applied. Increments and conditional writes are never retried if they may have been applied. Invalid arguments, such as a
+ * negative TTL, cause an immediate {@link IllegalArgumentException}.
  */
 public final class Table {
-    /** Rows of one request of {@link #removeRange}. */
+    /** The batch size of {@link #removeRange}. */
     private static final int REMOVE_ROWS = 100;
 
     private static final int FOREVER = 0;
@@ -59,17 +58,19 @@ public final class Table {
         return calls.table();
     }
 
-    /** The same table, whose operations have that deadline; scans have it for each batch. */
+    /** Returns a view of this table with a different operation timeout. For scans, the timeout applies to each batch. */
     public Table withTimeoutMs(int timeoutMs) {
         return new Table(calls.withTimeoutMs(timeoutMs));
     }
 
     /**
-     * The same table as it was when that epoch ended, for gets, scans and counts; writes are refused. {@link Epochs} tells which
-     * epochs there are. A row that has expired since does not exist.
+     * Returns a read-only view of this table as of a committed epoch (see {@link Epochs}). Rows that have expired since then count as
+     * missing. Writes are rejected with {@link ReadOnlyTableException}.
      *
-     * <p>Reads fail with {@code ERR_OBJECT_NOT_FOUND} if no member has the epoch any more: it stays for 30 seconds after the next one,
-     * or for as long as it is kept, and is lost to a member that starts again.
+     * <p>Reads fail with {@code ERR_OBJECT_NOT_FOUND} if no member has the epoch any more. An epoch is available until 30 seconds after the
+     * next one, or for as long as it is kept. A member that restarts loses the epochs that it has not stored on disk.
+     *
+     * @throws IllegalArgumentException if the epoch is not positive
      */
     public Table atEpoch(long epoch) {
         return new Table(calls.atEpoch(epoch));
@@ -80,7 +81,7 @@ public final class Table {
         return put(hashKey, sortKey, value, FOREVER);
     }
 
-    /** Writes a row. */
+    /** Writes a row with the given TTL, replacing any existing value. */
     public CompletableFuture<Void> put(byte[] hashKey, byte[] sortKey, byte[] value, int ttlSeconds) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         UpdateRequest request = new UpdateRequest()
@@ -92,7 +93,7 @@ public final class Table {
                 .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
-    /** The value; empty if there is no such row. */
+    /** Returns the row's value, or empty if the row does not exist. */
     public CompletableFuture<Optional<byte[]>> get(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "get of " + calls.described(hashKey, sortKey);
@@ -106,7 +107,7 @@ public final class Table {
                 });
     }
 
-    /** Removes a row; nothing happens if there is none. */
+    /** Removes a row. Succeeds even if the row does not exist. */
     public CompletableFuture<Void> remove(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "remove of " + calls.described(hashKey, sortKey);
@@ -114,7 +115,7 @@ public final class Table {
                 .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
-    /** How long the row will exist; empty if there is no such row. */
+    /** Returns the row's remaining time to live, or empty if the row does not exist. */
     public CompletableFuture<Optional<Ttl>> ttl(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "ttl of " + calls.described(hashKey, sortKey);
@@ -128,22 +129,21 @@ public final class Table {
                 });
     }
 
-    /** Whether there is such a row; its value is not sent. */
+    /** Returns whether the row exists, without transferring its value. */
     public CompletableFuture<Boolean> exists(byte[] hashKey, byte[] sortKey) {
         return ttl(hashKey, sortKey).thenApply(Optional::isPresent);
     }
 
-    /** Adds to the integer in a row, and leaves its TTL as it is. See the other form. */
+    /** Like {@link #incr(byte[], byte[], long, TtlChange)}, leaving the row's TTL unchanged. */
     public CompletableFuture<Long> incr(byte[] hashKey, byte[] sortKey, long increment) {
         return incr(hashKey, sortKey, increment, TtlChange.KEEP);
     }
 
     /**
-     * Adds to the 64-bit integer in a row, whose value is its text; no row and an empty value count as 0. Returns the new
-     * value.
+     * Atomically adds to a 64-bit integer that is stored as text, and returns the new value. A missing row or an empty value counts as 0.
+     * The increment is applied at most once.
      *
-     * <p>Fails with {@code ERR_INVALID_PARAMETERS}, and changes nothing, if the value is not an integer or the sum has more
-     * than 64 bits. Never carried out twice.
+     * <p>Fails with {@code ERR_INVALID_PARAMETERS}, and changes nothing, if the value is not an integer or the sum overflows.
      */
     public CompletableFuture<Long> incr(byte[] hashKey, byte[] sortKey, long increment, TtlChange ttl) {
         byte[] key = StoredKey.of(hashKey, sortKey);
@@ -158,12 +158,13 @@ public final class Table {
     }
 
     /**
-     * Writes a row if a check of a row of the same hash key passes; both in one step. Never carried out twice.
+     * Atomically checks a row and, if the check passes, writes a row with the same hash key. The write is applied at most once. A check
+     * that does not pass is reported in the result and does not fail the future.
      *
-     * <p>Fails with {@code ERR_INVALID_PARAMETERS}, and changes nothing, if the check compares integers and one of the two
-     * is none.
+     * <p>Fails with {@code ERR_INVALID_PARAMETERS}, and changes nothing, if the check compares integers and the value or the operand is not
+     * an integer.
      *
-     * @param hashKey not empty
+     * @param hashKey must not be empty
      */
     public CompletableFuture<CheckResult> checkAndSet(byte[] hashKey, Check check, CellChange.Put put) {
         Target target = Target.ofHashKey(hashKey);
@@ -189,11 +190,11 @@ public final class Table {
     }
 
     /**
-     * Makes changes, in their order, if a check of a row of the same hash key passes; all in one step, or none. Never
-     * carried out twice. Fails as {@link #checkAndSet} does.
+     * Atomically checks a row and, if the check passes, applies the changes in order to rows with the same hash key. The changes are
+     * applied at most once. Reports results and errors like {@link #checkAndSet}.
      *
-     * @param hashKey not empty
-     * @param changes at least one
+     * @param hashKey must not be empty
+     * @param changes must not be empty
      */
     public CompletableFuture<CheckResult> checkAndMutate(byte[] hashKey, Check check, List<CellChange> changes) {
         Target target = Target.ofHashKey(hashKey);
@@ -217,10 +218,10 @@ public final class Table {
     }
 
     /**
-     * Writes all cells or none. Of two cells with one sort key the last wins.
+     * Atomically writes several rows of one hash key. If a sort key occurs twice, the last cell wins.
      *
-     * @param hashKey not empty
-     * @param cells at least one
+     * @param hashKey must not be empty
+     * @param cells must not be empty
      */
     public CompletableFuture<Void> multiPut(byte[] hashKey, List<Cell> cells, int ttlSeconds) {
         Target target = Target.ofHashKey(hashKey);
@@ -238,10 +239,10 @@ public final class Table {
     }
 
     /**
-     * Removes all of these rows or none; those that do not exist do no harm.
+     * Atomically removes several rows of one hash key. Missing rows are ignored.
      *
-     * @param hashKey not empty
-     * @param sortKeys at least one
+     * @param hashKey must not be empty
+     * @param sortKeys must not be empty
      */
     public CompletableFuture<Void> multiRemove(byte[] hashKey, List<byte[]> sortKeys) {
         Target target = Target.ofHashKey(hashKey);
@@ -255,9 +256,9 @@ public final class Table {
     }
 
     /**
-     * The rows of these sort keys, in this order, without those that do not exist.
+     * Returns the rows with the given sort keys, in request order. Missing rows are omitted.
      *
-     * @param hashKey not empty
+     * @param hashKey must not be empty
      */
     public CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, List<byte[]> sortKeys) {
         if (sortKeys.isEmpty()) {
@@ -271,29 +272,29 @@ public final class Table {
     }
 
     /**
-     * The rows that the query describes, in the order of their sort keys, as far as one request reaches: the servers stop
-     * after 3,000 rows, 30 MiB or 30 seconds, and say that the result is not complete. {@link MultiGetQuery#behind} goes on.
+     * Returns the rows that match the query, in sort key order, using one request. The server stops after 3,000 rows, 30 MiB or 30 seconds
+     * and marks the result as incomplete; use {@link MultiGetQuery#behind} to continue.
      *
-     * @param hashKey not empty
+     * @param hashKey must not be empty
      */
     public CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, MultiGetQuery query) {
         return multiGet(hashKey, query.toRequest(hashKey));
     }
 
     /**
-     * All rows that the query describes, in the order of their sort keys, with as many requests as that takes. The query's
-     * limits are those of each request. Rows that are written meanwhile may be there or not.
+     * Returns all rows that match the query, in sort key order, using as many requests as needed. The query's limits apply to each request.
+     * The result is not a snapshot: concurrent writes may or may not be included.
      *
-     * <p>Fails with {@code ERR_INCOMPLETE_DATA} if a filter hides all rows that one request may examine: a {@link #scan(byte[],
+     * <p>Fails with {@code ERR_INCOMPLETE_DATA} if the filter rejects every row that one request may examine. A {@link #scan(byte[],
      * ScanOptions) scan} has no such limit.
      *
-     * @param hashKey not empty
+     * @param hashKey must not be empty
      */
     public CompletableFuture<List<Cell>> multiGetAll(byte[] hashKey, MultiGetQuery query) {
         return multiGetAll(hashKey, query, new ArrayDeque<>());
     }
 
-    /** How many rows the hash key has. The hash key is not empty. */
+    /** Counts the rows of a non-empty hash key. Fails with {@code ERR_TIMEOUT} if counting exceeds the server's time limit. */
     public CompletableFuture<Long> sortKeyCount(byte[] hashKey) {
         Supplier<String> what = () -> "sortkey_count of " + calls.described(hashKey);
         CompletableFuture<CountResponse> reply =
@@ -309,10 +310,10 @@ public final class Table {
     }
 
     /**
-     * Removes the rows of a hash key that a scan with these options would read, and returns how many. Not in one step: after
-     * a failure some are gone, and the same call goes on with the rest.
+     * Removes the rows of a hash key that match the scan options, and returns their number. Not atomic: after a failure some rows may be
+     * gone, and repeating the call removes the rest.
      *
-     * @param hashKey not empty
+     * @param hashKey must not be empty
      */
     public CompletableFuture<Long> removeRange(byte[] hashKey, ScanOptions which) {
         ScanOptions keys = which.keysOnly().batchRows(REMOVE_ROWS);
@@ -320,30 +321,30 @@ public final class Table {
     }
 
     /**
-     * The values of rows of any partitions, each in the place of its key; empty where there is no such row. One request per
-     * partition, and per 1,000 keys of it. Fails if one of them fails.
+     * Reads rows from any partitions. The result has one entry per key, in the same order, which is empty if the row does not exist. Sends
+     * one request per partition and per 1,000 keys, and fails if any request fails.
      */
     public CompletableFuture<List<Optional<byte[]>>> batchGet(List<RowKey> keys) {
         return calls.routing().thenCompose(snapshot -> new BatchGet(calls, keys).start(snapshot));
     }
 
     /**
-     * Carries out an operation of this table for each item, many at a time and in no particular order, and returns the
-     * outcomes in the order of the items. Does not fail itself.
+     * Runs an operation for each item, concurrently and in no particular order, and returns the outcomes in item order. The returned future
+     * never fails; each failure is reported in its outcome.
      *
-     * @param inFlightMax how many operations may be under way
+     * @param inFlightMax the maximum number of concurrent operations; at least 1
      */
     public <I, T> CompletableFuture<List<Outcome<T>>> batch(
             List<? extends I> items, Function<? super I, CompletableFuture<T>> operation, int inFlightMax) {
         return Batch.<I, T>run(items, operation, inFlightMax);
     }
 
-    /** The rows of one hash key, which is not empty. */
+    /** Starts a scan of one hash key, which must not be empty. */
     public RowScan scan(byte[] hashKey, ScanOptions options) {
         return new RowScan(CompletableFuture.completedFuture(List.of(cursor(hashKey, options))));
     }
 
-    /** The rows of all partitions, one partition after the other. */
+    /** Starts a scan of the whole table, one partition at a time. The options must not have a sort key range. */
     public RowScan scan(ScanOptions options) {
         options.ofPartition();
         return new RowScan(partitionCount()
@@ -352,15 +353,18 @@ public final class Table {
                         .toList()));
     }
 
-    /** All rows of one partition. Fails if there is no such partition. */
+    /**
+     * Starts a scan of one partition. The options must not have a sort key range. If there is no such partition, the scan fails at its
+     * deadline with {@code ERR_OBJECT_NOT_FOUND}.
+     */
     public RowScan scan(int partitionIndex, ScanOptions options) {
         return new RowScan(CompletableFuture.completedFuture(List.of(cursor(partitionIndex, options))));
     }
 
     /**
-     * Scans that have the rows of all partitions together, each of them some of the partitions: for as many threads.
+     * Splits a scan of the whole table into scans of disjoint sets of partitions, which can be read in parallel.
      *
-     * @param scansMax at least 1; there are never more scans than partitions
+     * @param scansMax the maximum number of scans; at least 1. There are never more scans than partitions
      */
     public CompletableFuture<List<RowScan>> scans(int scansMax, ScanOptions options) {
         if (scansMax < 1) {
@@ -378,12 +382,12 @@ public final class Table {
         });
     }
 
-    /** How many rows of the hash key, which is not empty, a scan with these options would read; they are not sent. */
+    /** Counts the rows of a non-empty hash key that match the scan options, without transferring them. */
     public CompletableFuture<Long> count(byte[] hashKey, ScanOptions options) {
         return cursor(hashKey, options.countsOnly()).count();
     }
 
-    /** How many rows of all partitions a scan with these options would read; they are not sent. Partitions count at once. */
+    /** Counts the rows of the table that match the scan options, without transferring them. Partitions are counted in parallel. */
     public CompletableFuture<Long> count(ScanOptions options) {
         ScanOptions counting = options.countsOnly();
         counting.ofPartition();
@@ -396,12 +400,12 @@ public final class Table {
         });
     }
 
-    /** The number of partitions. */
+    /** Returns the number of partitions. */
     public CompletableFuture<Integer> partitionCount() {
         return calls.routing().thenApply(Routing.Snapshot::partitionCount);
     }
 
-    /** The id of the app behind this table. */
+    /** Returns the table's app id. */
     public CompletableFuture<Integer> appId() {
         return calls.routing().thenApply(Routing.Snapshot::appId);
     }

@@ -3,10 +3,10 @@ package dev.sluice.client;
 import dev.sluice.common.data.PartitionHash;
 
 /**
- * Which partition a request is for, and the hash that its header carries.
+ * The destination partition of a request and the hash for its header.
  *
- * @param hash of the key; a whole partition is addressed with its index
- * @param ofKey whether the partition follows from the hash and the number of partitions
+ * @param hash the key's hash, or the partition index if {@code ofKey} is false
+ * @param ofKey whether the partition is computed from the hash and the partition count
  */
 record Target(long hash, boolean ofKey) {
     /** The partition of a stored key. */
@@ -14,7 +14,7 @@ record Target(long hash, boolean ofKey) {
         return new Target(PartitionHash.ofStoredKey(storedKey), true);
     }
 
-    /** The partition of a hash key; it is not empty. */
+    /** The partition of a hash key, which must not be empty. */
     static Target ofHashKey(byte[] hashKey) {
         if (hashKey.length == 0) {
             throw new IllegalArgumentException("the hash key is empty: only single rows may have an empty one");

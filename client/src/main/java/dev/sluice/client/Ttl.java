@@ -1,9 +1,9 @@
 package dev.sluice.client;
 
 /**
- * How long a row that exists will.
+ * The remaining time to live of an existing row.
  *
- * @param seconds until it expires; {@link #FOREVER_SECONDS} if it never does
+ * @param seconds the time until the row expires; {@link #FOREVER_SECONDS} if it never expires
  */
 public record Ttl(int seconds) {
     public static final int FOREVER_SECONDS = -1;

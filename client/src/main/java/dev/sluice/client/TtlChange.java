@@ -1,14 +1,14 @@
 package dev.sluice.client;
 
-/** What an increment does to the TTL of its row. */
+/** How an increment changes the TTL of its row. */
 public sealed interface TtlChange {
-    /** The row keeps the TTL that it has; a new row gets none, or the table's default. */
+    /** Keeps the row's TTL. A new row gets the table's default TTL, if there is one. */
     TtlChange KEEP = new Keep();
 
-    /** The row exists for ever, or for the table's default. */
+    /** Clears the row's TTL. The table's default TTL applies, if there is one. */
     TtlChange FOREVER = new Forever();
 
-    /** The row exists for so many seconds from now on, at least 1. */
+    /** Sets the row's TTL, counted from now. Throws {@link IllegalArgumentException} if it is less than 1. */
     static TtlChange toSeconds(int seconds) {
         if (seconds < 1) {
             throw new IllegalArgumentException("ttl of " + seconds + " s: expected at least 1");

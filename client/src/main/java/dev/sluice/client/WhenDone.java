@@ -6,18 +6,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Goes on when a future is done, where nobody waits for what comes after. */
+/** Attaches a fire-and-forget callback to a future and logs any exception that the callback throws. */
 final class WhenDone {
     private static final Logger LOG = LoggerFactory.getLogger(WhenDone.class);
 
     private WhenDone() {}
 
-    /** Hears the result, or the failure without the wrapping that futures put around it: exactly one is there. */
+    /** Receives the result, or the failure unwrapped from its {@code CompletionException}. The failure is null on success. */
     interface Continuation<T> {
         void accept(@Nullable T result, @Nullable Throwable failure);
     }
 
-    // What the continuation throws is logged here, so the dependent future has nothing to tell.
+    // The dependent future can be ignored because exceptions from the continuation are logged here.
     @SuppressWarnings("FutureReturnValueIgnored")
     static <T> void run(CompletableFuture<T> future, Continuation<T> continuation) {
         future.whenComplete((result, failure) -> {

@@ -1,9 +1,9 @@
 /**
- * The Java client: rows of a table, and administration of a cluster.
+ * The Java client for reading and writing tables and for administering a cluster. Start with {@link dev.sluice.client.SluiceClient}.
  *
- * <p>Requests find the primary of a key's partition by the configuration that the meta leader gives, and follow it when
- * it moves, until a deadline. Everything is asynchronous, {@link dev.sluice.client.AdminClient} waits
- * for it; failures are a {@link dev.sluice.client.ClientException} that names table, key, server and error.
+ * <p>Requests are routed to the primary of the key's partition, using the configuration from the meta leader, and are retried across
+ * failovers until their deadline. Operations return futures; {@link dev.sluice.client.AdminClient} is a blocking wrapper. Failures are
+ * reported as a {@link dev.sluice.client.ClientException} that names the table, key, server and error.
  */
 @NullMarked
 package dev.sluice.client;
