@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 
 /**
- * Meta codes of Pegasus services that Sluice does not have under these names: partition split, duplication.
- * Nothing of a request is read; an answer has the shape that clients expect.
+ * The task codes of Pegasus features that Sluice does not support: partition split and duplication. Request bodies are ignored; replies
+ * have the types that clients expect.
  */
 public final class AbsentRpcs {
-    /** Those whose answer is an error and a text. */
+    /** The RPCs whose reply is only an error code and a hint. */
     public static final List<Rpc<AbsentServiceRequest, AbsentServiceResponse>> WITH_HINT = Stream.of(
                     "RPC_CM_START_PARTITION_SPLIT", "RPC_CM_CONTROL_PARTITION_SPLIT")
             .map(code -> rpc(code, AbsentServiceResponse::new))

@@ -87,7 +87,7 @@ import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 
-/** What clients and admin tools ask of a server as a whole. Handlers must not read the partition of the header. */
+/** The RPCs that clients and admin tools send to a server rather than to a partition. Handlers must ignore the header's gpid. */
 public final class AdminRpcs {
     // Meta server: routing and apps
 
@@ -169,15 +169,15 @@ public final class AdminRpcs {
 
     // Meta server: checkpoints of apps
 
-    /** Has apps end one epoch; not of Pegasus. */
+    /** Ends one shared epoch in several apps. Sluice extension. */
     public static final Rpc<MarkEpochRequest, MarkEpochResponse> MARK_EPOCH =
             new Rpc<>("RPC_CM_MARK_EPOCH", MarkEpochRequest::new, MarkEpochResponse::new);
 
-    /** Keeps an epoch for readers; not of Pegasus. */
+    /** Keeps an epoch for readers. Sluice extension. */
     public static final Rpc<KeepEpochRequest, KeepEpochResponse> KEEP_EPOCH =
             new Rpc<>("RPC_CM_KEEP_EPOCH", KeepEpochRequest::new, KeepEpochResponse::new);
 
-    /** How far the epochs of apps are; not of Pegasus. */
+    /** Queries the epoch status of apps. Sluice extension. */
     public static final Rpc<QueryEpochsRequest, QueryEpochsResponse> QUERY_EPOCHS =
             new Rpc<>("RPC_CM_QUERY_EPOCHS", QueryEpochsRequest::new, QueryEpochsResponse::new);
 
@@ -187,34 +187,34 @@ public final class AdminRpcs {
     public static final Rpc<QueryBackupStatusRequest, QueryBackupStatusResponse> QUERY_BACKUP_STATUS =
             new Rpc<>("RPC_CM_QUERY_BACKUP_STATUS", QueryBackupStatusRequest::new, QueryBackupStatusResponse::new);
 
-    /** Ours: Pegasus ends no backup. */
+    /** Sluice extension: Pegasus cannot cancel a backup. */
     public static final Rpc<CancelBackupAppRequest, CancelBackupAppResponse> CANCEL_BACKUP_APP =
             new Rpc<>("RPC_CM_CANCEL_BACKUP_APP", CancelBackupAppRequest::new, CancelBackupAppResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<PauseBackupAppRequest, BackupChangeResponse> PAUSE_BACKUP_APP =
             new Rpc<>("RPC_CM_PAUSE_BACKUP_APP", PauseBackupAppRequest::new, BackupChangeResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<DeleteBackupRequest, BackupChangeResponse> DELETE_BACKUP =
             new Rpc<>("RPC_CM_DELETE_BACKUP", DeleteBackupRequest::new, BackupChangeResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<ListBackupsRequest, ListBackupsResponse> LIST_BACKUPS =
             new Rpc<>("RPC_CM_LIST_BACKUPS", ListBackupsRequest::new, ListBackupsResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<BackupSchedule, BackupChangeResponse> SET_BACKUP_SCHEDULE =
             new Rpc<>("RPC_CM_SET_BACKUP_SCHEDULE", BackupSchedule::new, BackupChangeResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<QueryBackupSchedulesRequest, QueryBackupSchedulesResponse> QUERY_BACKUP_SCHEDULES =
             new Rpc<>(
                     "RPC_CM_QUERY_BACKUP_SCHEDULES",
                     QueryBackupSchedulesRequest::new,
                     QueryBackupSchedulesResponse::new);
 
-    /** Ours. */
+    /** Sluice extension. */
     public static final Rpc<RemoveBackupScheduleRequest, BackupChangeResponse> REMOVE_BACKUP_SCHEDULE =
             new Rpc<>("RPC_CM_REMOVE_BACKUP_SCHEDULE", RemoveBackupScheduleRequest::new, BackupChangeResponse::new);
 

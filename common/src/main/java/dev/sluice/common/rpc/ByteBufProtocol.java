@@ -15,19 +15,19 @@ import org.apache.thrift.protocol.TSet;
 import org.apache.thrift.protocol.TType;
 
 /**
- * Thrift's binary protocol straight over a Netty buffer.
+ * Thrift's binary protocol directly on a Netty buffer.
  *
- * <p>Reading never goes behind the buffer's end, makes nothing that is larger than what the buffer can hold, and makes at
- * most {@link #ELEMENTS_MAX} elements of containers per message. After a failed read an instance must not be used again.
+ * <p>Reads never pass the end of the buffer, never allocate for a length that the buffer cannot contain, and decode at most {@link
+ * #ELEMENTS_MAX} container elements per message. An instance must not be reused after a failed read.
  */
 final class ByteBufProtocol extends TBinaryProtocol {
-    /** Elements of all containers of one message together: far above any message of ours, far below what memory can hold. */
+    /** The limit on all container elements in one message: far above any real message, far below what would exhaust memory. */
     static final int ELEMENTS_MAX = 1 << 20;
 
-    /** Types and ids below these are what nearly all fields of our structs have. */
+    /** Nearly all fields have a type below {@code USUAL_TYPES} and an id below {@code USUAL_IDS}. */
     private static final int USUAL_TYPES = 16;
 
-    /** Netty encodes character by character, and first grows the buffer by three bytes for each. */
+    /** Longer strings bypass Netty's encoder, which is slow and first grows the buffer by three bytes per character. */
     private static final int SHORT_STRING_MAX = 1024;
 
     private static final int USUAL_IDS = 32;
@@ -41,7 +41,7 @@ final class ByteBufProtocol extends TBinaryProtocol {
         super(new NoTransport());
     }
 
-    /** Reads from and writes to that buffer from now on. */
+    /** Switches to the given buffer and resets the element limit. */
     ByteBufProtocol over(ByteBuf newBuffer) {
         buffer = newBuffer;
         elements = 0;
@@ -54,7 +54,7 @@ final class ByteBufProtocol extends TBinaryProtocol {
         elementsMax = max;
     }
 
-    /** The elements of all containers of the current message so far. */
+    /** The number of container elements decoded so far in the current message. */
     int elements() {
         return elements;
     }
@@ -100,7 +100,7 @@ final class ByteBufProtocol extends TBinaryProtocol {
         }
     }
 
-    /** Takes the head of a field from a table where it can: it is the object that is made most often otherwise. */
+    /** Returns a cached field header where possible, because it would otherwise be the most frequent allocation. */
     @Override
     public TField readFieldBegin() throws TException {
         byte type = readByte();
@@ -175,7 +175,7 @@ final class ByteBufProtocol extends TBinaryProtocol {
         return set;
     }
 
-    /** The fewest bytes that a value of the type takes; a struct has at least its stop byte. */
+    /** The minimum encoded size of a type. A struct has at least its stop byte. */
     @Override
     public int getMinSerializedSize(byte type) throws org.apache.thrift.transport.TTransportException {
         return type == TType.STRUCT ? 1 : super.getMinSerializedSize(type);

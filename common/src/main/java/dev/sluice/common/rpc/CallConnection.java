@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connection that a client keeps to one server, and the requests that wait on it. Its state lives on the loop. */
+/** A client's connection to one server, with its pending calls. The state is confined to the connection's event loop. */
 final class CallConnection implements ClientConnection.User {
     private static final Logger LOG = LoggerFactory.getLogger(CallConnection.class);
 
-    /** So many time-outs without any reply between them, and the connection is given up for a new one. */
+    /** The connection is closed after this many consecutive timeouts without any reply. */
     private static final int SILENT_TIMEOUTS_MAX = 3;
 
     private static final long SWEEP_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
@@ -33,7 +33,7 @@ final class CallConnection implements ClientConnection.User {
     private List<PendingCall<?>> beforeReady = new ArrayList<>();
     private @Nullable Channel channel;
     private boolean closed;
-    /** Calls that other threads have handed over and the loop has not taken yet. */
+    /** The number of calls that other threads have queued for the event loop. */
     private final AtomicInteger handedOver = new AtomicInteger();
 
     private int silentTimeouts;
@@ -65,12 +65,12 @@ final class CallConnection implements ClientConnection.User {
         return loop;
     }
 
-    /** The cluster that our side belonged to when the connection was made. */
+    /** This server's cluster id at the time the connection was opened. */
     String helloClusterId() {
         return helloClusterId;
     }
 
-    /** Takes a call from any thread; refuses it if the loop is so far behind that as many wait for it as may at all. */
+    /** Submits a call from any thread. Fails it with {@code ERR_BUSY} if too many calls are queued for the event loop. */
     void handOver(PendingCall<?> call) {
         if (loop.inEventLoop()) {
             submit(call);
@@ -88,7 +88,7 @@ final class CallConnection implements ClientConnection.User {
         });
     }
 
-    /** Sends the call, or keeps it until the connection stands. On the loop. */
+    /** Sends the call, or buffers it until the connection is ready. Runs on the event loop. */
     private void submit(PendingCall<?> call) {
         if (closed) {
             client.submitAgain(call, key);
@@ -97,7 +97,7 @@ final class CallConnection implements ClientConnection.User {
         if (pending.size() >= limits.callsMax()) {
             RpcException busy = new RpcException(
                     ErrorCode.ERR_BUSY, target() + ": " + pending.size() + " requests wait for their replies already");
-            loop.execute(() -> call.fail(busy)); // not inside the call of somebody who may ask again at once
+            loop.execute(() -> call.fail(busy)); // deferred: the caller may retry at once and recurse
             return;
         }
         pending.giveSequenceId(call);
@@ -106,7 +106,7 @@ final class CallConnection implements ClientConnection.User {
             call.writeOneWayTo(open);
             return;
         }
-        // Before it is written: a write may find the connection lost, and then all that waits has to hear of it.
+        // Register before writing: the write may find the connection lost, which must fail this call too.
         pending.add(call);
         planSweep(call.dueNanos());
         if (open == null) {
@@ -116,7 +116,7 @@ final class CallConnection implements ClientConnection.User {
         }
     }
 
-    /** Closes the connection; all that waits fails. On the loop. */
+    /** Closes the connection and fails all pending calls. Runs on the event loop. */
     void close(RpcException why) {
         connection.close(why);
     }
@@ -184,10 +184,10 @@ final class CallConnection implements ClientConnection.User {
         }
     }
 
-    /** Fails what is due; plans the next look for when something can be due again. */
+    /** Fails expired calls, runs due silence callbacks and schedules the next sweep. */
     private void sweep(long plannedFor) {
         if (closed || !sweepPlanned || plannedFor != nextSweepNanos) {
-            return; // an earlier one was planned since
+            return; // superseded by an earlier sweep
         }
         sweepPlanned = false;
         long now = System.nanoTime();

@@ -14,7 +14,7 @@ final class CallMemory {
     private long reservedBytes;
     private boolean ended;
 
-    /** Takes over {@code requestBytes}, which are reserved already. */
+    /** Takes ownership of {@code requestBytes}, which are already reserved. */
     CallMemory(MemoryBudget requests, long requestBytes, ReplyMemory replies) {
         this.requests = requests;
         this.requestBytes = requestBytes;

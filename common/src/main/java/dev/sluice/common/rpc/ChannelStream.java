@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One side of a stream over a connection of its own. Frames that are sent before the connection stands wait for it.
+ * One end of a stream on a dedicated connection. Frames sent before the connection is ready are buffered.
  *
- * <p>The listener is called on the connection's network thread only.
+ * <p>The listener is called only on the connection's network thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<S> {
     private static final Logger LOG = LoggerFactory.getLogger(ChannelStream.class);
 
@@ -36,7 +36,7 @@ final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<S> {
 
     private RpcStream.@Nullable Listener<T> listener;
 
-    /** Writes one frame as it goes over the connection. */
+    /** Serializes one frame to its wire format. */
     interface Encoder<S> {
         void encode(ByteBuf out, S frame) throws TException;
     }
@@ -94,7 +94,7 @@ final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<S> {
         close("closed here");
     }
 
-    /** Lets what was sent before go out, for a moment, then closes the connection. */
+    /** Closes the connection after a short grace period in which queued frames are flushed. */
     void close(String why) {
         Channel toClose;
         synchronized (lock) {
@@ -111,7 +111,7 @@ final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<S> {
         }
     }
 
-    /** The connection stands: what waited goes out. False if the stream was closed meanwhile. */
+    /** Flushes the buffered frames to the new connection. Returns false if the stream is already closed. */
     boolean onConnected(Channel connected) {
         boolean wasFull;
         synchronized (lock) {
@@ -144,7 +144,7 @@ final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<S> {
         tell(RpcStream.Listener::onWritable);
     }
 
-    /** The connection is gone, or never came to be. */
+    /** Called when the connection was closed or could not be established. */
     void onClosed(String why) {
         String said;
         synchronized (lock) {

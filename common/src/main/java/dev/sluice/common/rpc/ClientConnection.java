@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One connection to a server: made, greeted if need be, read from until it is closed. Lives on one network thread. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** An outbound connection: connects, exchanges hellos if required, then reads replies. Confined to one network thread. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class ClientConnection extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
-    /** Sequence id of the hello; users of the connection begin above it. */
+    /** The sequence id of the hello. Requests use higher ids. */
     static final int HELLO_SEQUENCE_ID = 0;
 
     private static final int FLUSH_AFTER_REQUESTS = 256;
@@ -44,24 +44,24 @@ final class ClientConnection extends ByteToMessageDecoder {
     private boolean heard;
     private boolean ended;
 
-    /** Who uses the connection; called on its network thread. */
+    /** Callbacks for the owner of the connection; called on its network thread. */
     interface User {
-        /** The connection stands, and the other side has greeted us if it had to. */
+        /** The connection is established and the hello, if any, was accepted. */
         void onReady(Channel channel);
 
-        /** A reply came; its buffer is gone afterwards. */
+        /** A reply arrived. Its buffer is valid only during this call. */
         void onReply(ReplyFrame reply) throws TException;
 
-        /** There is room again for what is to be sent. */
+        /** The connection is writable again. */
         void onWritable();
 
-        /** The last call: the connection is gone, or could not be made. */
+        /** The final callback: the connection was closed or could not be established. */
         void onClosed(RpcException why);
     }
 
     /**
-     * @param helloDesk says hello first; null for a connection that goes without
-     * @param tls null for a connection without TLS
+     * @param helloDesk provides the initial hello; null to skip it
+     * @param tls null for a plaintext connection
      */
     ClientConnection(HostPort target, @Nullable HelloDesk helloDesk, RpcLimits limits, @Nullable Tls tls, User user) {
         this.target = target;
@@ -71,7 +71,7 @@ final class ClientConnection extends ByteToMessageDecoder {
         this.user = user;
     }
 
-    /** Begins to connect. Called on the loop. */
+    /** Starts connecting. Runs on the event loop. */
     void connect(RpcIo io, EventLoop loop) {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
@@ -116,7 +116,7 @@ final class ClientConnection extends ByteToMessageDecoder {
         }
     }
 
-    /** Closes the connection; {@link User#onClosed} hears why. Called on the loop. */
+    /** Closes the connection and passes the reason to {@link User#onClosed}. Runs on the event loop. */
     void close(RpcException why) {
         if (reason == null) {
             reason = why;
@@ -159,7 +159,7 @@ final class ClientConnection extends ByteToMessageDecoder {
         super.userEventTriggered(ctx, event);
     }
 
-    /** The connection can be written to. */
+    /** Called once the transport, including TLS, is ready. */
     private void begin(ChannelHandlerContext ctx) throws TException {
         if (ended) {
             ctx.close();
@@ -168,7 +168,7 @@ final class ClientConnection extends ByteToMessageDecoder {
             user.onReady(ctx.channel());
         } else {
             ByteBuf out = ctx.alloc().ioBuffer();
-            // The sequence id that is written is 0 already.
+            // writeRequest writes sequence id 0, which is HELLO_SEQUENCE_ID.
             MessageCodec.writeRequest(
                     out, RequestHeader.toServer(limits.connectTimeoutMs()), InternalRpcs.HELLO, helloDesk.hello());
             ctx.writeAndFlush(out, ctx.voidPromise());

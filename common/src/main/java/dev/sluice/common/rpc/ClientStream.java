@@ -9,8 +9,8 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
-/** The end of a stream that opened it: its own connection, and the frames over it. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** The initiating end of a stream, which owns the stream's connection. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class ClientStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements ClientConnection.User {
     private static final int SEQUENCE_ID = ClientConnection.HELLO_SEQUENCE_ID + 1;
 

@@ -25,9 +25,9 @@ import dev.sluice.wire.data.TtlResponse;
 import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.UpdateResponse;
 
-/** What clients ask of a partition. The header of each names the partition. */
+/** The RPCs that read and write rows. The request header names the partition. */
 public final class DataRpcs {
-    /** Codes that begin with this are for a partition, and exist only with an app id above 0 in the header. */
+    /** Task codes with this prefix address a partition. They are treated as unknown unless the header's app id is positive. */
     public static final String PREFIX = "RPC_RRDB_";
 
     public static final Rpc<UpdateRequest, UpdateResponse> PUT =
@@ -61,7 +61,7 @@ public final class DataRpcs {
     public static final Rpc<BatchGetRequest, BatchGetResponse> BATCH_GET =
             new Rpc<>("RPC_RRDB_RRDB_BATCH_GET", BatchGetRequest::new, BatchGetResponse::new);
 
-    /** The blob is the hash key, without a length in front. */
+    /** The blob is the hash key, without a length prefix. */
     public static final Rpc<Blob, CountResponse> SORTKEY_COUNT =
             new Rpc<>("RPC_RRDB_RRDB_SORTKEY_COUNT", Blob::new, CountResponse::new);
 
@@ -74,7 +74,7 @@ public final class DataRpcs {
     public static final Rpc<ScanRequest, ScanResponse> SCAN =
             new Rpc<>("RPC_RRDB_RRDB_SCAN", ScanRequest::new, ScanResponse::new);
 
-    /** The number is the context id. Never answered: register it with {@link RpcHandlers#onOneWay}. */
+    /** The argument is the scan context id. One-way: register it with {@link RpcHandlers#onOneWay}. */
     public static final Rpc<WireLong, WireNothing> CLEAR_SCANNER =
             new Rpc<>("RPC_RRDB_RRDB_CLEAR_SCANNER", WireLong::new, WireNothing::new);
 

@@ -7,22 +7,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server has on its port beside its handlers.
+ * The HTTP service, metrics, TLS mode and authorization that share a server's RPC port.
  *
- * @param http takes over connections that speak HTTP; null closes them
- * @param meters the meter of each task code
- * @param tls whether connections may or must come with TLS
- * @param guard decides who may ask what; null: everybody may ask everything
+ * @param http takes over HTTP connections; if null, they are closed
+ * @param meters provides the metrics of each task code
+ * @param tls whether TLS is accepted or required
+ * @param guard authorizes requests; null allows all
  */
 public record Faces(
         @Nullable Consumer<ChannelPipeline> http,
         Function<String, RpcMeter> meters,
         TlsPort tls,
         @Nullable Guard guard) {
-    /** RPC alone, and nobody counts. */
+    /** Plaintext RPC without HTTP or metrics. */
     public static final Faces RPC_ONLY = new Faces(null, taskCode -> RpcMeter.NONE);
 
-    /** Open to everybody, without TLS. */
+    /** Creates a configuration without TLS or authorization. */
     public Faces(@Nullable Consumer<ChannelPipeline> http, Function<String, RpcMeter> meters) {
         this(http, meters, TlsPort.OFF, null);
     }

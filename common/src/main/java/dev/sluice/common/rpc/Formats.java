@@ -4,28 +4,28 @@ import dev.sluice.wire.internal.internalConstants;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format versions of a server: of what it stores and sends to other servers.
+ * A server's format versions, which cover its stored data and its messages to other servers.
  *
- * @param written by it, as its cluster has agreed
- * @param newest that it reads
+ * @param written the version that it writes, as agreed by its cluster
+ * @param newest the newest version that it can read
  */
 public record Formats(int written, int newest) {
-    /** Of the first release, which every later one reads, and which a cluster writes until it has agreed on a newer one. */
+    /** The first release's version. Every release reads it, and a cluster writes it until it agrees on a newer one. */
     public static final int FIRST = 1;
-    /** That this release reads. */
+    /** The newest version that this release can read. */
     public static final int NEWEST = internalConstants.FORMAT_VERSION;
 
-    /** Of a server of this release. */
+    /** Returns the versions of a server that runs this release. */
     public static Formats writing(int written) {
         return new Formats(written, NEWEST);
     }
 
-    /** As a server says them; one of the first release says no newest. */
+    /** Returns the versions that a peer reported. The first release does not report a newest version. */
     public static Formats said(int written, int newest) {
         return new Formats(written, Math.max(written, newest));
     }
 
-    /** Why these servers cannot talk to each other, and what to do; null if they can. */
+    /** Explains why the two servers are incompatible and how to fix it; null if they are compatible. */
     @Nullable
     String refusal(Formats other) {
         if (other.written > newest) {
@@ -35,7 +35,7 @@ public record Formats(int written, int newest) {
         return other.newest < written ? tooOld(written, other.newest) : null;
     }
 
-    /** What a server hears that cannot read what its cluster writes. */
+    /** Returns the error message for a server that cannot read the version that its cluster writes. */
     public static String tooOld(int written, int newest) {
         return "this cluster writes format version " + written + ", and that server reads up to " + newest
                 + ": install the release there that the others run ('nodes' shows it)";

@@ -10,24 +10,24 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets those requests through that their senders may make.
+ * Authorizes RPC requests.
  *
- * @param kerberos by which clients may show who they are; null: by certificates only
- * @param apps finds the app that a request is about
+ * @param kerberos authenticates clients; null if only certificates are used
+ * @param apps looks up the app that a request refers to
  */
 public record Guard(AccessRules rules, @Nullable Kerberos kerberos, Apps apps, Denials denials) {
-    /** As the options say; null if everybody may ask everything. */
+    /** Creates the guard from the configuration; null if access control is off. */
     public static @Nullable Guard of(Config config, AccessRules rules, Apps apps, Denials denials) {
         return rules.on() ? new Guard(rules, Kerberos.of(config), apps, denials) : null;
     }
 
-    /** Finds the envs of apps; on network threads, so it must not block. */
+    /** Looks up the envs of apps. Called on network threads, so it must not block. */
     public interface Apps {
-        /** Of the app that the request is about; none if it is about no app, or one that is not here. */
+        /** Returns the envs of the request's app; empty if the request has no app or the app is unknown here. */
         Map<String, String> envsOf(RequestHeader header, TBase<?, ?> request);
     }
 
-    /** False if the request is to be refused, which is counted and logged then. */
+    /** Returns whether the request is allowed. A denial is counted and logged. */
     boolean admits(String name, Object address, Rpc<?, ?> rpc, RequestHeader header, TBase<?, ?> request) {
         Right right = RpcRights.of(rpc);
         if (rules.allows(name, right, apps.envsOf(header, request))) {

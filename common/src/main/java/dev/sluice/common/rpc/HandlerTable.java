@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The handlers of a server by the bytes of their task codes, found without making a string. Open addressing. */
+/** An open-addressing hash table that finds a handler by the raw bytes of its task code, without allocating a string. */
 final class HandlerTable {
     private final @Nullable Row[] rows;
 
@@ -24,7 +24,7 @@ final class HandlerTable {
         }
     }
 
-    /** The row of the code that stands there; null if there is none. */
+    /** Looks up the task code at the given buffer range; null if it has no handler. */
     @Nullable
     Row find(ByteBuf in, int index, int length) {
         int slot = slotOf(hash(in, index, length));
@@ -57,7 +57,7 @@ final class HandlerTable {
         return hash;
     }
 
-    /** One task code, with what is needed of it for every request. */
+    /** A handler and the values that are precomputed for its task code. */
     static final class Row {
         final RpcHandlers.Entry<?, ?> entry;
         final byte[] ackName;

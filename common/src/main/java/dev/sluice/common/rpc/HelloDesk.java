@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says hello for a server, and decides about the hellos of others. */
+/** Implements the hello handshake between servers, which checks the peer's cluster id and format version. */
 final class HelloDesk {
     private static final Logger LOG = LoggerFactory.getLogger(HelloDesk.class);
 
@@ -30,12 +30,12 @@ final class HelloDesk {
                 .setNewestFormat(Formats.NEWEST);
     }
 
-    /** True for a server of the cluster that this one belongs to. */
+    /** True if the peer belongs to this server's cluster. */
     boolean isOfOurCluster(ServerConnection.Peer peer) {
         return !peer.clusterId().isEmpty() && peer.clusterId().equals(clusterId());
     }
 
-    /** Answers a hello; null if it was refused. */
+    /** Replies to a hello and returns the peer; null if the hello was rejected. */
     ServerConnection.@Nullable Peer receive(Hello hello, Responder<HelloReply> responder) {
         String said = hello.getClusterId() == null ? "" : hello.getClusterId();
         Optional<HostPort> from = Wire.find(hello.getSender());
@@ -52,7 +52,7 @@ final class HelloDesk {
         return new ServerConnection.Peer(said, from.get(), hello.getIncarnation());
     }
 
-    /** Checks the answer to our hello; null if we may go on. */
+    /** Validates the reply to our hello. Returns the error, or null on success. */
     @Nullable
     RpcException check(HelloReply reply) {
         ErrorCode error = reply.getErr() == null ? ErrorCode.ERR_INVALID_DATA : Wire.error(reply.getErr());

@@ -17,8 +17,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the addresses of host names as the system does, on threads of its own: a name server that does not answer holds up who
- * connects there, and not all else that a network thread does. An address in figures is taken as it is.
+ * Resolves host names with the system resolver on a separate thread pool, so that a slow DNS server does not block a network thread. IP
+ * literals are resolved inline.
  */
 final class HostNames extends AddressResolverGroup<InetSocketAddress> {
     static final HostNames OF_THE_SYSTEM = new HostNames(name -> List.of(InetAddress.getAllByName(name)), threads());
@@ -28,7 +28,7 @@ final class HostNames extends AddressResolverGroup<InetSocketAddress> {
     private final Lookup lookup;
     private final Executor threads;
 
-    /** Asks for the addresses of a name, one at least; may block. */
+    /** Resolves a name to at least one address; may block. */
     interface Lookup {
         List<InetAddress> addresses(String name) throws UnknownHostException;
     }

@@ -25,9 +25,9 @@ import dev.sluice.wire.internal.NodeStreamUp;
 import dev.sluice.wire.internal.PrepareReply;
 import dev.sluice.wire.internal.PrepareRequest;
 
-/** What the servers of one cluster ask of each other. A client's connection knows none of these codes. */
+/** The RPCs between the servers of one cluster. They are not available on client connections. */
 public final class InternalRpcs {
-    /** Codes that begin with this go over a connection that began with a hello. */
+    /** Task codes with this prefix are sent on a connection that started with a hello. */
     public static final String PREFIX = "SLUICE_";
 
     /** A stream. */
@@ -64,7 +64,7 @@ public final class InternalRpcs {
     public static final Rpc<MetaImageRequest, MetaImageReply> META_IMAGE =
             new Rpc<>("SLUICE_META_IMAGE", MetaImageRequest::new, MetaImageReply::new);
 
-    /** The first on every connection between servers; sent and answered inside this package. */
+    /** The first request on every connection between servers; handled inside this package. */
     static final Rpc<Hello, HelloReply> HELLO = new Rpc<>("SLUICE_HELLO", Hello::new, HelloReply::new);
 
     private InternalRpcs() {}

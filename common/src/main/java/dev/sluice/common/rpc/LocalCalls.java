@@ -5,12 +5,12 @@ import dev.sluice.common.HostPort;
 import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 
-/** Calls the handlers of this very server, without the network: for another face of the same server. */
+/** Calls this server's RPC handlers in-process, for example from its HTTP routes. */
 public final class LocalCalls {
     private final RpcHandlers handlers;
     private final Caller caller;
 
-    /** @param self as whom the handlers see the caller */
+    /** @param self the caller address that the handlers see */
     public LocalCalls(RpcHandlers handlers, HostPort self) {
         this.handlers = handlers;
         this.caller = new Caller(self, null, 0);
@@ -18,7 +18,7 @@ public final class LocalCalls {
 
     /** Fails with {@link RpcException} for a header error. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(Rpc<Q, R> rpc, Q request) {
-        // The table has the handler of an rpc under its task code.
+        // The entry under an RPC's task code has that RPC's types.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry =
                 (RpcHandlers.Entry<Q, R>) handlers.entries().get(rpc.taskCode());

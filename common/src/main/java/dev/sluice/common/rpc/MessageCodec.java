@@ -13,7 +13,7 @@ import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TType;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads the messages of the protocol: headers, envelopes, and the one field that is the argument or result. */
+/** Encodes and decodes protocol messages: the header, the Thrift envelope, and the single argument or result field. */
 final class MessageCodec {
     static final int MAGIC = 0x54484654; // THFT
     static final int CALL = 1;
@@ -23,13 +23,13 @@ final class MessageCodec {
     static final int V0_HEADER_BYTES = 48;
     static final int V1_HEADER_BYTES = 16;
 
-    /** Bytes of the meta struct behind a v1 header as we send it. */
+    /** The size of the meta struct that we send after a v1 header. */
     static final int V1_META_BYTES = 37;
 
-    /** More of it, where rows are read at an epoch. Servers that do not know this field skip it. */
+    /** The size of the meta struct's optional epoch field. Servers that do not know the field skip it. */
     private static final int EPOCH_BYTES = 11;
 
-    /** Longest task code; of a longer name in a request only so much is kept. */
+    /** The maximum length of a task code. A longer name in a request is truncated. */
     static final int TASK_CODE_BYTES_MAX = 47;
 
     static final int STRICT_VERSION = 0x80010000;
@@ -47,7 +47,7 @@ final class MessageCodec {
 
     private MessageCodec() {}
 
-    /** Writes a whole request frame, header version 1, with a sequence id of 0; returns where the sequence id stands. */
+    /** Writes a request frame with a v1 header and sequence id 0. Returns the buffer index of the sequence id. */
     static int writeRequest(ByteBuf out, RequestHeader header, Rpc<?, ?> rpc, TBase<?, ?> request) throws TException {
         boolean hasEpoch = header.epoch() != 0;
         out.writeInt(MAGIC).writeInt(1).writeInt(hasEpoch ? V1_META_BYTES + EPOCH_BYTES : V1_META_BYTES);
@@ -72,7 +72,7 @@ final class MessageCodec {
         return sequenceIdAt;
     }
 
-    /** Writes a whole reply frame; a header error has no result. */
+    /** Writes a successful reply frame. */
     static void writeReply(ByteBuf out, byte[] ackName, int sequenceId, TBase<?, ?> result) throws TException {
         int start = out.writerIndex();
         writeReplyHead(out, ErrorCode.ERR_OK, ackName, sequenceId);
@@ -84,7 +84,7 @@ final class MessageCodec {
         writeErrorReply(out, error, ackName, sequenceId, "");
     }
 
-    /** A message that is not empty follows as a struct with one string field. Pegasus clients ignore the body of an error. */
+    /** A non-empty message follows as a struct with one string field. Pegasus clients ignore the body of an error. */
     static void writeErrorReply(ByteBuf out, ErrorCode error, byte[] ackName, int sequenceId, String message) {
         int start = out.writerIndex();
         writeReplyHead(out, error, ackName, sequenceId);
@@ -109,7 +109,7 @@ final class MessageCodec {
                 : in.toString(textAt, length, StandardCharsets.UTF_8);
     }
 
-    /** Name of the reply to a request of that name. */
+    /** Returns the name of the reply for a task code. */
     static byte[] ackName(byte[] taskCode) {
         byte[] ack = new byte[taskCode.length + 4];
         System.arraycopy(taskCode, 0, ack, 0, taskCode.length);
@@ -122,7 +122,7 @@ final class MessageCodec {
         readArgument(in, request, ByteBufProtocol.ELEMENTS_MAX);
     }
 
-    /** The same with a limit on the elements of its containers; returns their number. */
+    /** Reads the argument with a limit on its container elements, and returns their number. */
     static int readArgument(ByteBuf in, TBase<?, ?> request, int elementsMax) throws TException {
         return readField(in, ARGUMENT_FIELD, request, elementsMax);
     }
@@ -132,13 +132,13 @@ final class MessageCodec {
         readField(in, RESULT_FIELD, result, ByteBufProtocol.ELEMENTS_MAX);
     }
 
-    /** Reads the meta struct behind a v1 header. */
+    /** Reads the meta struct that follows a v1 header. */
     static RequestHeader readMeta(ByteBuf in) throws TException {
         RequestHeader usual = readUsualMeta(in);
         return usual != null ? usual : withProtocol(in, MetaStruct::read);
     }
 
-    /** The meta struct as clients write it, all fields in order, with an epoch or without; null if this is another. */
+    /** Fast path for the usual layout: all fields in order, with an optional epoch. Returns null for any other layout. */
     private static @Nullable RequestHeader readUsualMeta(ByteBuf in) {
         int at = in.readerIndex();
         boolean hasEpoch = in.readableBytes() == V1_META_BYTES + EPOCH_BYTES && isField(in, at + 36, TType.I64, 6);
@@ -221,7 +221,7 @@ final class MessageCodec {
             if (done) {
                 protocol.over(Unpooled.EMPTY_BUFFER);
             } else {
-                PROTOCOL.remove(); // its count of nested structs is not what it was
+                PROTOCOL.remove(); // a failure leaves its nesting depth wrong
             }
         }
     }

@@ -13,16 +13,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** How clients and replica servers find the leader of the meta group, and learn who is in it. */
+/** Discovery of the meta group's leader and members, for clients and replica servers. */
 public final class MetaServers {
     private static final String MEMBERS = "meta_servers";
 
     private MetaServers() {}
 
     /**
-     * Asks all of these at once who leads, so that one that is gone costs nothing. Empty if none of them knows; never fails.
+     * Asks all servers for the leader in parallel, so that a dead one causes no delay. Empty if none knows a leader; never fails.
      *
-     * @param answerMs so long they have
+     * @param answerMs the timeout of each request
      */
     public static CompletableFuture<Optional<HostPort>> findLeader(
             RpcClient rpc, Collection<HostPort> servers, int answerMs) {
@@ -43,7 +43,7 @@ public final class MetaServers {
         return found;
     }
 
-    /** The leader that a follower names in its answer. */
+    /** Returns the leader named in a follower's reply, if any. */
     public static Optional<HostPort> leaderNamedBy(QueryConfigResponse reply) {
         return Wire.error(reply.getErr()) == ErrorCode.ERR_FORWARD_TO_OTHERS
                         && !reply.getPartitions().isEmpty()
@@ -51,7 +51,7 @@ public final class MetaServers {
                 : Optional.empty();
     }
 
-    /** Who is in the group, as the leader says, and behind them who was known before. */
+    /** Returns the members that the leader reported, followed by any other previously known servers. */
     public static List<HostPort> learned(ClusterInfoResponse answer, List<HostPort> known) {
         int at = answer.getKeys().indexOf(MEMBERS);
         if (at < 0 || at >= answer.getValuesSize() || answer.getValues().get(at).isEmpty()) {

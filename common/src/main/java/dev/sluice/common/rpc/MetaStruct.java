@@ -7,7 +7,7 @@ import org.apache.thrift.protocol.TProtocol;
 import org.apache.thrift.protocol.TProtocolUtil;
 import org.apache.thrift.protocol.TType;
 
-/** The struct behind a v1 request header. Every field may be missing, unknown ones are skipped. */
+/** Decodes the struct that follows a v1 request header. All fields are optional, and unknown fields are skipped. */
 final class MetaStruct {
     private MetaStruct() {}
 

@@ -12,7 +12,7 @@ import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** How the client of one connection shows who it is, in the steps of the protocol. A wrong step ends it for good. */
+/** The server side of one connection's SASL authentication. Any invalid step fails it permanently. */
 final class Negotiation {
     private static final byte[] NOTHING = new byte[0];
 
@@ -23,13 +23,13 @@ final class Negotiation {
     private String name = PeerName.NOBODY;
     private String failure = "";
 
-    /** @param taken names that nobody gets in this way */
+    /** @param taken matches the reserved names that a client cannot authenticate as */
     Negotiation(Kerberos kerberos, Predicate<String> taken) {
         this.kerberos = kerberos;
         this.taken = taken;
     }
 
-    /** The client's name once it has been heard; nobody's before. */
+    /** The client's name once it has authenticated; {@code PeerName.NOBODY} until then. */
     String name() {
         return name;
     }

@@ -17,10 +17,10 @@ import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests over Netty.
+ * The Netty implementation of {@link RpcClient}.
  *
- * <p>Per target there is one connection for what clients ask and one, greeted, for what servers ask of each other
- * ({@link InternalRpcs}). A lost connection is made anew by the next request.
+ * <p>Each target has one connection for client RPCs and one, which starts with a hello, for {@link InternalRpcs}. A lost connection is
+ * reopened by the next request.
  */
 public final class NettyRpcClient implements RpcClient {
     private final RpcIo io;
@@ -31,21 +31,21 @@ public final class NettyRpcClient implements RpcClient {
     private final Set<ClientStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /** Which connection a request goes over. */
+    /** Identifies a connection. {@code greeted} selects the one that starts with a hello. */
     record Key(HostPort target, boolean greeted) {}
 
     /**
-     * @param identity as whom to say hello to other servers, asked for every connection; null for a plain client, which
-     *     cannot send {@link InternalRpcs}
+     * @param identity supplies this server's identity for the hello of each connection; null for a plain client, which cannot send {@link
+     *     InternalRpcs}
      */
     public NettyRpcClient(RpcIo io, @Nullable Supplier<ServerIdentity> identity, RpcLimits limits) {
         this(io, identity, limits, null);
     }
 
     /**
-     * The same over TLS.
+     * Creates a client with optional TLS.
      *
-     * @param tls null for connections without it
+     * @param tls null for plaintext connections
      */
     public NettyRpcClient(RpcIo io, @Nullable Supplier<ServerIdentity> identity, RpcLimits limits, @Nullable Tls tls) {
         this.io = io;
@@ -135,7 +135,7 @@ public final class NettyRpcClient implements RpcClient {
         }
     }
 
-    /** Sends the call over the connection of that key, which is made if there is none. */
+    /** Sends the call on the connection for the key, opening it if necessary. */
     void submit(PendingCall<?> call, Key key) {
         try {
             if (closed) {
@@ -152,7 +152,7 @@ public final class NettyRpcClient implements RpcClient {
         }
     }
 
-    /** Sends a call that met a connection just as it closed, and was not sent on it. */
+    /** Resubmits, at most once, a call whose connection closed before the call was sent. */
     void submitAgain(PendingCall<?> call, Key key) {
         if (call.mayBeSubmittedAgain()) {
             submit(call, key);
@@ -177,7 +177,7 @@ public final class NettyRpcClient implements RpcClient {
                 key, ignored -> new CallConnection(this, key, key.greeted() ? helloDesk : null, limits, tls, io));
     }
 
-    /** False for a connection whose hello named a cluster that we belong to no longer, or not yet. */
+    /** False if this server's cluster id has changed since the connection's hello. */
     private boolean isCurrent(CallConnection connection, Key key) {
         return !key.greeted()
                 || helloDesk == null
@@ -188,7 +188,7 @@ public final class NettyRpcClient implements RpcClient {
         try {
             connection.loop().execute(() -> connection.close(isClosed()));
         } catch (RejectedExecutionException e) {
-            // The network threads are gone, and the connection with them.
+            // The network threads have stopped, which closed the connection.
             return;
         }
     }

@@ -28,12 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on one port and answers with the handlers it was given.
+ * An RPC server that listens on one port and dispatches requests to handlers.
  *
- * <p>Whatever a connection sends harms that connection only: a request that cannot be read gets an error, a frame that
- * cannot be one closes the connection.
+ * <p>Bad input affects only its own connection: an undecodable request gets an error reply, and a malformed frame closes the connection.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 public final class NettyRpcServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyRpcServer.class);
 
@@ -52,10 +51,9 @@ public final class NettyRpcServer implements AutoCloseable {
     private final Future<?> stallChecks;
 
     /**
-     * Binds and starts to answer. A port of 0 takes a free one.
+     * Binds the port and starts serving. Port 0 picks a free port.
      *
-     * @param identity as whom this server greets other servers, asked whenever one says hello; null if it has nothing to
-     *     do with other servers
+     * @param identity supplies this server's identity for each incoming hello; null if it accepts no connections from servers
      * @throws RpcException {@code ERR_ADDRESS_ALREADY_USED} if the address cannot be bound
      */
     public static NettyRpcServer start(
@@ -68,7 +66,7 @@ public final class NettyRpcServer implements AutoCloseable {
         return start(io, bindHost, port, handlers, identity, limits, Faces.RPC_ONLY);
     }
 
-    /** The same with more than RPC on the port. */
+    /** Starts a server that also has the given HTTP service, metrics, TLS mode and authorization. */
     public static NettyRpcServer start(
             RpcIo io,
             String bindHost,
@@ -130,13 +128,13 @@ public final class NettyRpcServer implements AutoCloseable {
         }
     }
 
-    /** The address that is listened on. */
+    /** Returns the bound address. */
     public HostPort address() {
         InetSocketAddress local = (InetSocketAddress) listening.localAddress();
         return new HostPort(local.getAddress().getHostAddress(), local.getPort());
     }
 
-    /** Stops listening and closes all connections; replies given afterwards go nowhere. */
+    /** Stops listening and closes all connections. Later replies are dropped. */
     @Override
     public void close() {
         String address = String.valueOf(listening.localAddress());

@@ -4,11 +4,11 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.admin.NegotiationResponse;
 import dev.sluice.wire.admin.NegotiationStatus;
 
-/** Answers clients that want to authenticate themselves: there is no authentication, and they go on without it. */
+/** Tells clients that try to authenticate that authentication is disabled, so that they continue without it. */
 public final class NoAuthentication {
     private NoAuthentication() {}
 
-    /** Adds the handler. It answers every step of a negotiation in the same way. */
+    /** Registers the handler, which gives the same reply to every negotiation step. */
     public static void register(RpcHandlers handlers) {
         handlers.on(
                 AdminRpcs.NEGOTIATION,

@@ -2,7 +2,7 @@ package dev.sluice.common.rpc;
 
 import dev.sluice.common.ErrorCode;
 
-/** The answer to a request that gets none. */
+/** The responder for one-way requests; discards any reply. */
 final class NoReply implements Responder<Object> {
     private static final NoReply INSTANCE = new NoReply();
 

@@ -4,7 +4,7 @@ import org.apache.thrift.TConfiguration;
 import org.apache.thrift.transport.TTransport;
 import org.apache.thrift.transport.TTransportException;
 
-/** Stands where the protocol's base class wants a transport; all bytes go through the buffer. Holds the limits. */
+/** A stub for the transport that Thrift's protocol base class requires. It only holds the limits; all I/O uses the buffer. */
 final class NoTransport extends TTransport {
     private final TConfiguration limits = new TConfiguration();
 

@@ -9,8 +9,8 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
-/** One request of ours from the call until its future completes. Lives on the connection's loop once submitted. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** An outbound request that has not completed yet. Confined to the connection's event loop once submitted. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class PendingCall<R extends TBase<?, ?>> {
     private final Rpc<?, R> rpc;
     private final CompletableFuture<R> future;
@@ -36,18 +36,18 @@ final class PendingCall<R extends TBase<?, ?>> {
         return deadlineNanos;
     }
 
-    /** Before it is submitted. */
+    /** Sets the callback for a slow reply. Must be called before the call is submitted. */
     void onSilence(long atNanos, Runnable task) {
         silenceNanos = atNanos;
         onSilence = task;
     }
 
-    /** When something is to be done about the call unless it is answered before. */
+    /** The time of the next timer event: the silence callback if one is pending, otherwise the deadline. */
     long dueNanos() {
         return onSilence == null ? deadlineNanos : silenceNanos;
     }
 
-    /** What is to be run once it has had no answer for a while; null afterwards, and if there is nothing. */
+    /** Removes and returns the silence callback; null if there is none. */
     @Nullable
     Runnable takeOnSilence() {
         Runnable taken = onSilence;
@@ -63,12 +63,12 @@ final class PendingCall<R extends TBase<?, ?>> {
         sequenceId = newSequenceId;
     }
 
-    /** False for a request that gets no reply by the protocol. */
+    /** False for a one-way request. */
     boolean isAnswered() {
         return !(reply instanceof WireNothing);
     }
 
-    /** True the first time. */
+    /** Returns true only on the first call. */
     boolean mayBeSubmittedAgain() {
         boolean first = !submittedAgain;
         submittedAgain = true;
@@ -82,7 +82,7 @@ final class PendingCall<R extends TBase<?, ?>> {
         }
     }
 
-    /** Writes the request and is done with it. */
+    /** Writes the request and completes the future when the write finishes. */
     void writeOneWayTo(Channel channel) {
         ByteBuf out = takeFrame();
         if (out != null) {

@@ -5,12 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one connection that wait for their replies, by sequence id.
+ * The calls of one connection that await a reply, by sequence id. Not thread-safe.
  *
- * <p>A call stands where the low bits of its id point to, and an id whose place is taken is passed over, so that nothing is
- * ever searched. (A hash table with linear probing is the wrong thing here: consecutive ids make one long run, and each
- * removal from its beginning walks the whole run, so that the more calls wait, the slower each reply is taken.) Not for
- * several threads.
+ * <p>The low bits of an id are its slot index, and ids whose slot is occupied are skipped, so lookups never probe. Linear probing would be
+ * slow here: consecutive ids form one long run, and each removal from its start walks the whole run.
  */
 final class PendingCalls {
     static final int PLACES_MIN = 256;
@@ -28,12 +26,12 @@ final class PendingCalls {
         return size;
     }
 
-    /** How many places ids go round; at least twice the calls that wait. */
+    /** The number of slots; at least twice the number of pending calls. */
     int places() {
         return places.length;
     }
 
-    /** Gives the call a sequence id that no call here has, above 0. */
+    /** Assigns the call a positive sequence id whose slot is free. */
     void giveSequenceId(PendingCall<?> call) {
         if (size * 2 >= places.length) {
             grow();
@@ -44,7 +42,7 @@ final class PendingCalls {
         call.sequenceId(lastSequenceId);
     }
 
-    /** Keeps the call that was given a sequence id last. */
+    /** Adds the call that was most recently assigned a sequence id. */
     void add(PendingCall<?> call) {
         places[placeOf(call.sequenceId())] = call;
         size++;
@@ -55,7 +53,7 @@ final class PendingCalls {
         return there != null && there.sequenceId() == sequenceId;
     }
 
-    /** Takes out the call with that id; null if there is none, whatever the id is. */
+    /** Removes and returns the call with that id; null if there is none. Any id is safe to pass. */
     @Nullable
     PendingCall<?> remove(int sequenceId) {
         int place = placeOf(sequenceId);
@@ -66,10 +64,8 @@ final class PendingCalls {
         places[place] = null;
         size--;
         if (size == 0 && places.length > PLACES_MIN) {
-            // Ids go round all places: in a table that a burst left large each call touches another cache line, and
-            // another
-            // card of the collector.
-            // collector.
+            // Shrink after a burst. Ids cycle through all slots, so in a large table every call would touch a new cache
+            // line and a new GC card.
             places = new PendingCall<?>[PLACES_MIN];
         }
         return there;
@@ -95,7 +91,7 @@ final class PendingCalls {
         return sequenceId & places.length - 1;
     }
 
-    /** Ids that had places of their own among fewer have them among more. */
+    /** Doubles the table. Ids with distinct slots in the smaller table cannot collide in the larger one. */
     private void grow() {
         List<PendingCall<?>> all = all();
         places = new PendingCall<?>[places.length * 2];

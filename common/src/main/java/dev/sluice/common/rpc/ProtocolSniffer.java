@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks at the first four bytes of a connection and gives it to whoever speaks that protocol, for as long as it lives. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** Detects RPC or HTTP from the first four bytes of a connection and installs the handler for that protocol. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class ProtocolSniffer extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolSniffer.class);
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The answer to one request; written in the thread that gives it. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** The responder for one network request. The reply is serialized on the thread that provides it. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class Reply<R extends TBase<?, ?>> implements Responder<R> {
     private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
@@ -48,7 +48,7 @@ final class Reply<R extends TBase<?, ?>> implements Responder<R> {
         this.meter = meter;
     }
 
-    /** The handler has returned, and may answer later. */
+    /** Called when the handler has returned; it may still reply asynchronously. */
     void onHandlerReturned() {
         if (!answered.get()) {
             cleanable = ABANDONED.register(this, memory::release);
@@ -131,7 +131,7 @@ final class Reply<R extends TBase<?, ?>> implements Responder<R> {
         return answered.compareAndSet(false, true);
     }
 
-    /** Returns the bytes reserved for the reply. */
+    /** Releases the request's memory and returns the bytes reserved for the reply. */
     private long end() {
         long reserved = memory.endRequest();
         Cleaner.Cleanable registered = cleanable;

@@ -9,23 +9,20 @@ import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reply as it stands in a buffer, the result still unread.
+ * A reply frame in a buffer, with its result not yet decoded.
  *
- * @param result from the result struct to the end of the frame; after an error, empty or its message
+ * @param result the rest of the frame: the result struct, or an optional message after an error
  */
 record ReplyFrame(ErrorCode error, int sequenceId, ByteBuf result) {
     private static final int LENGTH_BYTES = 4;
     private static final int ERROR_NAME_BYTES_MAX = 128;
-    /** Nearly every reply has it: it is recognised without making a text. */
+    /** Lets the common case, {@code ERR_OK}, be recognized without allocating a string. */
     private static final ByteBuf OK =
             Unpooled.unreleasableBuffer(Unpooled.copiedBuffer(ErrorCode.ERR_OK.name(), StandardCharsets.US_ASCII));
 
     private static final int OK_BYTES = OK.readableBytes();
 
-    /**
-     * Takes the next frame off the buffer; null if it is not all there yet, and nothing is taken then. Throws
-     * {@link TException} if what stands there can never become a reply.
-     */
+    /** Consumes the next frame. Returns null and consumes nothing if it is incomplete. Throws {@link TException} if it is malformed. */
     static @Nullable ReplyFrame read(ByteBuf in, int frameBytesMax) throws TException {
         if (in.readableBytes() < LENGTH_BYTES) {
             return null;

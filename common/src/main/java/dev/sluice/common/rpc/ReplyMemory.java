@@ -75,7 +75,7 @@ final class ReplyMemory {
         return sent.get() != queued.get();
     }
 
-    /** True if memory is short, so that the client must read its replies before it may cause more. */
+    /** True if memory is short, so that the client must read its replies before more of its requests are read. */
     boolean mustDrain() {
         return budget.isTight() && hasQueuedReplies();
     }

@@ -6,7 +6,7 @@ import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request as it stands in a buffer: header, task code, sequence id, and the argument still unread.
+ * A request frame in a buffer: header, task code, sequence id, and the argument, which is not yet decoded.
  *
  * @param name the bytes of the task code
  * @param argument from the argument struct to the end of the frame
@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, ByteBuf argument) {
     private static final int PREFIX_BYTES = 12;
 
-    /**
-     * Takes the next frame off the buffer; null if it is not all there yet, and nothing is taken then. Throws
-     * {@link TException} if what stands there can never become a request.
-     */
+    /** Consumes the next frame. Returns null and consumes nothing if it is incomplete. Throws {@link TException} if it is malformed. */
     static @Nullable RequestFrame read(ByteBuf in, int frameBytesMax) throws TException {
         int frameBytes = length(in, frameBytesMax);
         if (frameBytes < 0 || in.readableBytes() < frameBytes) {
@@ -100,7 +97,7 @@ record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, ByteBuf 
         return body.readInt();
     }
 
-    /** The task code for the name of the reply; no more of it than a task code may have. */
+    /** The task code for the name of the reply, truncated to the maximum length. */
     byte[] nameBytes() {
         byte[] bytes = new byte[Math.min(name.readableBytes(), MessageCodec.TASK_CODE_BYTES_MAX)];
         name.getBytes(name.readerIndex(), bytes);

@@ -3,21 +3,21 @@ package dev.sluice.common.rpc;
 import dev.sluice.common.Gpid;
 
 /**
- * What stands in front of a request.
+ * The header of a request.
  *
- * @param gpid partition that it is for, {@link #NO_PARTITION} for a call to a server
+ * @param gpid the target partition; {@link #NO_PARTITION} for a request to the server itself
  * @param timeoutMs how long the caller waits
- * @param partitionHash hash of the key, 0 if there is none
- * @param backupRequest a read that a secondary may serve
- * @param bodyBytes bytes of the message behind the header, as it was received; 0 in one that is to be sent
- * @param epoch of the app at which rows are to be read; 0 for now
+ * @param partitionHash the hash of the key; 0 if there is none
+ * @param backupRequest whether this is a read that a secondary may serve
+ * @param bodyBytes the size of the received message body; 0 in an outgoing header
+ * @param epoch the epoch to read at; 0 for the current rows
  */
 public record RequestHeader(
         Gpid gpid, int timeoutMs, long partitionHash, boolean backupRequest, int bodyBytes, long epoch) {
-    /** The partition of calls that are for the server as a whole. */
+    /** The gpid of requests to the server itself. */
     public static final Gpid NO_PARTITION = new Gpid(0, 0);
 
-    /** Header of a request that is to be sent. */
+    /** Creates an outgoing header. */
     public RequestHeader(Gpid gpid, int timeoutMs, long partitionHash, boolean backupRequest) {
         this(gpid, timeoutMs, partitionHash, backupRequest, 0);
     }
@@ -40,7 +40,7 @@ public record RequestHeader(
         return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bytes, epoch);
     }
 
-    /** The same for the rows as they were when that epoch ended; any member may answer. */
+    /** Returns a copy that reads at the given epoch, which any member may serve. */
     public RequestHeader atEpoch(long number) {
         return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, number);
     }

@@ -8,11 +8,11 @@ import org.apache.thrift.TException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the frames of one connection, each only after memory for it is reserved. While the memory is not available, the
- * connection is not read, so TCP slows the sender down. Belongs to the connection's network thread.
+ * Receives the frames of one connection, each only after memory for it is reserved. While the memory is not available, the connection is
+ * not read, so TCP slows the sender down. Confined to the connection's network thread.
  */
 final class RequestIntake {
-    /** The objects of a request in progress, beside its content. */
+    /** The fixed object overhead of a request in progress. */
     private static final int REQUEST_BYTES = 512;
 
     /** A connection's first frame up to this size never waits: a server must be able to say hello while clients wait. */
@@ -27,7 +27,7 @@ final class RequestIntake {
 
     private record Reservation(MemoryBudget budget, long bytes, int frameBytes) {}
 
-    /** Takes one complete frame, whose buffer is gone afterwards, and must release its reserved bytes. */
+    /** Receives one complete frame and must release its reserved bytes. The buffer is valid only during the call. */
     interface Receiver {
         void receive(ByteBuf frame, MemoryBudget budget, long reservedBytes);
     }
@@ -47,7 +47,7 @@ final class RequestIntake {
         return reservation != null && waiter == null;
     }
 
-    /** Passes on the next frame if it is complete and may be decoded. Throws if the input can never become a frame. */
+    /** Passes on the next frame if it is complete and may be decoded. Throws if the input is malformed. */
     void read(ByteBuf in, int frameBytesMax, MemoryBudget budget, Receiver receiver) throws TException {
         if (reservation == null) {
             reserve(RequestFrame.length(in, frameBytesMax), budget);
@@ -56,7 +56,7 @@ final class RequestIntake {
         if (reserved == null || waiter != null || !isComplete(in, reserved.frameBytes())) {
             return;
         }
-        // Decoding may take far more than was reserved, so the requests that did so must end first.
+        // Decoding can use far more memory than was reserved, so wait until the budget is no longer overdrawn.
         if (!isGreeting(reserved.frameBytes()) && reserved.budget().isOverdrawn() && !await(reserved.budget(), 0)) {
             return;
         }
@@ -144,7 +144,7 @@ final class RequestIntake {
             this.bytes = bytes;
         }
 
-        /** On any thread. */
+        /** May be called on any thread. */
         @Override
         public void run() {
             try {

@@ -5,8 +5,8 @@ import dev.sluice.common.ErrorCode;
 /**
  * Answers one request, once, from any thread. A second answer is ignored.
  *
- * <p>The request counts against the server's memory for requests until it is answered or dropped. The default methods are those
- * of a caller in the same process, which has no memory limits.
+ * <p>The request counts against the server's request memory until it is answered or dropped. The default methods suit in-process callers,
+ * which have no memory limits.
  */
 public interface Responder<R> {
     void reply(R reply);

@@ -4,11 +4,11 @@ import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
 /**
- * One kind of request: its name on the wire and the types that go and come.
+ * An RPC definition: its task code and its request and reply types.
  *
- * @param taskCode name on the wire, at most 47 ASCII characters; the reply is named with {@code _ACK} behind it
- * @param newRequest makes an empty request to read into
- * @param newReply makes an empty reply to read into
+ * @param taskCode the name on the wire, at most 47 ASCII characters; the reply's name has the suffix {@code _ACK}
+ * @param newRequest creates an empty request to decode into
+ * @param newReply creates an empty reply to decode into
  */
 public record Rpc<Q extends TBase<?, ?>, R extends TBase<?, ?>>(
         String taskCode, Supplier<Q> newRequest, Supplier<R> newReply) {

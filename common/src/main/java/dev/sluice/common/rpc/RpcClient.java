@@ -7,17 +7,17 @@ import org.apache.thrift.TBase;
 /** Sends requests, keeping one connection per target. */
 public interface RpcClient extends AutoCloseable {
     /**
-     * Sends a request. The future completes on a network thread, with the reply or with an {@link RpcException}, at the
-     * latest when the header's time-out has passed.
+     * Sends a request. The future completes on a network thread with the reply or an {@link RpcException}, no later than the header's
+     * timeout.
      */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(
             HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request);
 
     /**
-     * Sends a request as {@link #call(HostPort, Rpc, RequestHeader, TBase)} does, and says once, on a network thread, that
-     * it has had no answer for a while; it is still waited for.
+     * Like {@link #call(HostPort, Rpc, RequestHeader, TBase)}, but runs {@code onSilence} once, on a network thread, if the reply is slow.
+     * The call stays pending.
      *
-     * @param silenceMs how long that is, more or less
+     * @param silenceMs the approximate delay before {@code onSilence} runs
      */
     default <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(
             HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request, int silenceMs, Runnable onSilence) {
@@ -25,14 +25,14 @@ public interface RpcClient extends AutoCloseable {
     }
 
     /**
-     * Opens a stream on a connection of its own: frames of type {@code Q} up, frames of type {@code R} down, in order
-     * both ways, until either side closes. The other side hears of the stream with its first frame. Events come on a network thread, one after the other; a stream that cannot be
-     * opened only says {@link RpcStream.Listener#onClosed}.
+     * Opens an ordered, bidirectional stream on a dedicated connection, sending {@code Q} and receiving {@code R}. The peer accepts the
+     * stream when the first frame arrives. The listener is called serially on a network thread; if the stream cannot be opened, only {@link
+     * RpcStream.Listener#onClosed} is called.
      */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcStream<Q> openStream(
             HostPort target, Rpc<Q, R> rpc, RpcStream.Listener<R> listener);
 
-    /** Closes all connections; what was asked and not answered fails with {@code ERR_NETWORK_FAILURE}. */
+    /** Closes all connections. Pending calls fail with {@code ERR_NETWORK_FAILURE}. */
     @Override
     void close();
 }

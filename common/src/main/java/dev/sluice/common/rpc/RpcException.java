@@ -3,9 +3,8 @@ package dev.sluice.common.rpc;
 import dev.sluice.common.ErrorCode;
 
 /**
- * A request that brought no reply body: the header error of the reply, {@code ERR_TIMEOUT} if none came in time (the
- * request may have been carried out), {@code ERR_NETWORK_FAILURE} if the connection could not be made or was lost (if it
- * was lost, the request may have been carried out).
+ * A request failed without a reply body. The error is the one in the reply's header, {@code ERR_TIMEOUT} if no reply came in time, or
+ * {@code ERR_NETWORK_FAILURE} if the connection failed. After a timeout or a lost connection, the request may have been executed.
  */
 public final class RpcException extends RuntimeException {
     private final ErrorCode error;
@@ -29,7 +28,7 @@ public final class RpcException extends RuntimeException {
         this.unsent = true;
     }
 
-    /** The same failure, of a request of which no byte was sent. */
+    /** Returns the same failure, marked as belonging to a request that was never sent. */
     public RpcException ofUnsent() {
         return new RpcException(this);
     }
@@ -38,7 +37,7 @@ public final class RpcException extends RuntimeException {
         return error;
     }
 
-    /** True if no byte of the request was sent: then it was certainly not carried out. */
+    /** True if the request was never sent, so it was certainly not executed. */
     public boolean isUnsent() {
         return unsent;
     }

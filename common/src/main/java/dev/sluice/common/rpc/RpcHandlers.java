@@ -6,15 +6,15 @@ import java.util.Map;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** What a server answers: a table of handlers by task code, filled before the server starts. */
+/** A server's handlers by task code. All are registered before the server starts. */
 public final class RpcHandlers {
     private final Map<String, Entry<?, ?>> entries = new LinkedHashMap<>();
 
     /** Who may send a request. */
     public enum Access {
-        /** Anybody. */
+        /** Any connection. */
         CLIENTS,
-        /** Connections that began with a hello of our cluster; for others the code does not exist. */
+        /** Only connections that started with a hello from this cluster; others get {@code ERR_HANDLER_NOT_FOUND}. */
         SERVERS
     }
 
@@ -23,24 +23,24 @@ public final class RpcHandlers {
         void handle(Caller caller, RequestHeader header, Q request, Responder<R> responder);
     }
 
-    /** Accepts a stream on a network thread; the listener it returns hears the frames from the other side. */
+    /** Accepts a stream on a network thread and returns the listener for the peer's frames. */
     public interface StreamHandler<Q, R> {
         RpcStream.Listener<Q> accept(Caller caller, RpcStream<R> stream);
     }
 
-    /** Answers {@code rpc} with the handler. */
+    /** Registers the handler for {@code rpc}. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers on(
             Rpc<Q, R> rpc, Access access, Handler<Q, R> handler) {
         return add(new Entry<>(rpc, access, handler, null, false));
     }
 
-    /** Hands {@code rpc} to the handler and never answers, as the protocol asks for some codes. */
+    /** Registers the handler for a one-way {@code rpc}, which never gets a reply. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers onOneWay(
             Rpc<Q, R> rpc, Access access, Handler<Q, R> handler) {
         return add(new Entry<>(rpc, access, handler, null, true));
     }
 
-    /** Accepts streams of {@code rpc}. */
+    /** Registers the handler for streams of {@code rpc}. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers onStream(
             Rpc<Q, R> rpc, Access access, StreamHandler<Q, R> handler) {
         return add(new Entry<>(rpc, access, null, handler, false));
@@ -58,7 +58,7 @@ public final class RpcHandlers {
         return this;
     }
 
-    /** One row of the table: exactly one of the two handlers is there. */
+    /** One registration. Exactly one of the two handlers is non-null. */
     public record Entry<Q extends TBase<?, ?>, R extends TBase<?, ?>>(
             Rpc<Q, R> rpc,
             Access access,

@@ -25,13 +25,13 @@ public final class RpcIo implements AutoCloseable {
         this.group = group;
     }
 
-    /** Starts so many daemon threads of that name. */
+    /** Starts the given number of daemon threads. */
     public static RpcIo start(String name, int threads) {
         IoHandlerFactory factory = NATIVE ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         return new RpcIo(new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), factory));
     }
 
-    /** Stops the threads; servers and clients that use them are closed before. */
+    /** Stops the threads. Close the servers and clients that use them first. */
     @Override
     public void close() {
         group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);

@@ -1,15 +1,13 @@
 package dev.sluice.common.rpc;
 
 /**
- * How much one connection may ask of this process.
+ * The resource limits of one connection.
  *
- * @param frameBytesMax longest frame that is read or sent; a connection that announces a longer one is closed
- * @param writeHighWaterBytes so much may wait to be sent before the connection counts as not writable: a server reads no
- *     further request from it, a stream says so
- * @param writeLowWaterBytes below this it is writable again
- * @param callsMax requests of ours that may wait for their replies on one connection; more fail with {@code ERR_BUSY};
- *     so many again may wait to be sent
- * @param connectTimeoutMs how long a connection, and the hello on it, may take to be made
+ * @param frameBytesMax the maximum frame size in either direction; a connection that announces a larger frame is closed
+ * @param writeHighWaterBytes above this many queued bytes, a server stops reading requests and a stream reports that it is not writable
+ * @param writeLowWaterBytes below this many queued bytes, the connection is writable again
+ * @param callsMax the maximum number of calls awaiting a reply, and separately of calls queued for sending; more fail with {@code ERR_BUSY}
+ * @param connectTimeoutMs the timeout for connecting, including the hello
  */
 public record RpcLimits(
         int frameBytesMax, int writeHighWaterBytes, int writeLowWaterBytes, int callsMax, int connectTimeoutMs) {

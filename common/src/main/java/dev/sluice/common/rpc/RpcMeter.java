@@ -1,16 +1,16 @@
 package dev.sluice.common.rpc;
 
-/** Hears of each answer to one task code; called on any thread, must not block. */
+/** Records the replies to one task code. Called on any thread; must not block. */
 @FunctionalInterface
 public interface RpcMeter {
-    /** Hears nothing. */
+    /** Records nothing. */
     RpcMeter NONE = (nanos, refused) -> {};
 
     /**
-     * An answer was written.
+     * Records that a reply was written.
      *
-     * @param nanos since the request was read
-     * @param refused it is an error in the header
+     * @param nanos the time since the request was read
+     * @param refused whether the reply has a header error
      */
     void answered(long nanos, boolean refused);
 }

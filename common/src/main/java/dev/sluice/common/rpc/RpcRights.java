@@ -5,13 +5,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Which right each task code needs. */
+/** Maps each task code to the right that it requires. */
 final class RpcRights {
     private static final Map<String, Right> RIGHTS = rights();
 
     private RpcRights() {}
 
-    /** Of a code that is not in the table, so that a new one is not open to everybody. */
+    /** The default for unlisted task codes. It is restrictive, so that a new RPC is not open to everyone. */
     private static Right usual(String taskCode) {
         if (taskCode.startsWith(InternalRpcs.PREFIX)) {
             return Right.SERVE;

@@ -1,25 +1,25 @@
 package dev.sluice.common.rpc;
 
-/** One side of a two-way stream of frames. Safe for use by several threads. */
+/** One end of a bidirectional stream of frames. Thread-safe. */
 public interface RpcStream<S> extends AutoCloseable {
-    /** Sends a frame after those sent before; dropped if the stream is closed. */
+    /** Sends a frame, preserving order. The frame is dropped if the stream is closed. */
     void send(S frame);
 
-    /** False while so much waits to be sent that the sender should keep its newest state to itself for a while. */
+    /** Returns false while the send buffer is full. The sender should then hold back updates. */
     boolean isWritable();
 
-    /** Closes the stream; the other side sees it closed. */
+    /** Closes the stream at both ends. */
     @Override
     void close();
 
-    /** What a side hears, one call at a time. */
+    /** Receives the events of a stream, one call at a time. */
     interface Listener<T> {
         void onFrame(T frame);
 
-        /** The stream has room again after {@link RpcStream#isWritable} was false. */
+        /** Called when the stream is writable again after {@link RpcStream#isWritable} was false. */
         void onWritable();
 
-        /** The last call. The reason is for a log line. */
+        /** The final callback. The reason is meant for logging. */
         void onClosed(String reason);
     }
 }

@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One connection of a server: takes requests off it and hands them to their handlers. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** An inbound RPC connection: decodes its requests and dispatches them to handlers. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class ServerConnection extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 
-    /** More than a journal entry, but less than a frame: the texts of an admin request are copied into errors and logs. */
+    /** Larger than a journal entry but smaller than a frame, because an admin request's strings are copied into errors and logs. */
     private static final int ADMIN_BYTES_MAX = 4 << 20;
 
     private static final int ADMIN_ELEMENTS_MAX = 100_000;
 
-    /** The objects of one decoded element of a list or map, beside its content. */
+    /** The object overhead of one decoded list or map element. */
     private static final int ELEMENT_BYTES = 128;
 
     private final HandlerTable handlers;
@@ -48,7 +48,7 @@ final class ServerConnection extends ByteToMessageDecoder {
     private @Nullable Caller caller;
     private boolean closing;
 
-    /** @param guard null: whoever connects may ask everything */
+    /** @param guard authorizes requests; null allows all */
     ServerConnection(
             HandlerTable handlers,
             @Nullable HelloDesk helloDesk,
@@ -64,7 +64,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         this.repliesToServer = new ReplyMemory(memory.ofServers().replies(), limits, this::resume);
     }
 
-    /** The server at the other end, as it said hello. */
+    /** The remote server, as identified by its hello. */
     record Peer(String clusterId, HostPort address, long incarnation) {}
 
     private record OpenStream<Q extends TBase<?, ?>>(Rpc<Q, ?> rpc, int sequenceId, ChannelStream<?, Q> stream) {
@@ -105,7 +105,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         if (closing) {
             in.skipBytes(in.readableBytes());
         } else if (!paused && mustPause(ctx)) {
-            paused = true; // what was read already stays in the input buffer
+            paused = true; // bytes already read stay in the input buffer
             ctx.channel().config().setAutoRead(false);
         }
     }
@@ -124,7 +124,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         }
         paused = false;
         ctx.channel().config().setAutoRead(true);
-        // Not at once: this may be inside a write, or inside the decoder.
+        // Deferred, because this may be called from inside a write or the decoder.
         ctx.executor().execute(() -> {
             try {
                 // A large frame that is complete is not in the input buffer any more.
@@ -190,7 +190,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         if (row.entry.access() == RpcHandlers.Access.CLIENTS) {
             return true;
         }
-        // A server without a cluster, or that knows ours when we do not yet, may talk about that, in a stream.
+        // If either server has no cluster id yet, only streams are allowed: the id is exchanged over a stream.
         return ours() != null || (peer != null && row.entry.streamHandler() != null);
     }
 
@@ -280,7 +280,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         opened.onFrame(firstFrame);
     }
 
-    /** The server at the other end if it is one of our cluster. */
+    /** Returns the peer if it is a server of this cluster, otherwise null. */
     private @Nullable Peer ours() {
         Peer from = peer;
         return from != null && helloDesk != null && helloDesk.isOfOurCluster(from) ? from : null;
@@ -336,7 +336,7 @@ final class ServerConnection extends ByteToMessageDecoder {
         super.channelRead(ctx, bytes);
     }
 
-    /** Without the base class's habit of reading on when no whole frame was there: auto-read decides that. */
+    /** Unlike the base class, does not request another read after an incomplete frame: auto-read alone controls reading. */
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         discardSomeReadBytes();

@@ -3,15 +3,15 @@ package dev.sluice.common.rpc;
 import dev.sluice.common.HostPort;
 
 /**
- * As what a server says hello to others of its cluster.
+ * The identity that a server presents in its hello.
  *
- * @param clusterId empty while the server belongs to no cluster yet
- * @param address where others reach it
- * @param incarnation of this run of its process
- * @param format that it writes, as its cluster has agreed
+ * @param clusterId empty until the server has joined a cluster
+ * @param address the address at which other servers reach it
+ * @param incarnation identifies this run of its process
+ * @param format the format version that it writes, as agreed by its cluster
  */
 public record ServerIdentity(String clusterId, HostPort address, long incarnation, int format) {
-    /** Of a server that has heard of no newer format than the first. */
+    /** Creates the identity of a server that writes the first format version. */
     public ServerIdentity(String clusterId, HostPort address, long incarnation) {
         this(clusterId, address, incarnation, Formats.FIRST);
     }

@@ -13,15 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the connections of a port over which somebody speaks who has not shown who he is, and closes those that are too many. One over
- * which nobody speaks at all is closed soon, and takes no place from others.
+ * Closes unauthenticated connections above the port's limit. Connections that have sent nothing are not counted and time out instead, so
+ * they cannot use up the limit.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // a connection that closes is heard of
+@SuppressWarnings("FutureReturnValueIgnored") // closing is handled in channelInactive
 final class Strangers {
     private static final Logger LOG = LoggerFactory.getLogger(Strangers.class);
-    /** Longest request of one: a whole write of the usual greatest length. */
+    /** The maximum unauthenticated frame: enough for a write of the default maximum size. */
     static final int FRAME_BYTES_MAX = (1 << 20) + (64 << 10);
-    /** The same where they may do nothing but show who they are. */
+    /** The maximum unauthenticated frame when authentication is mandatory. */
     static final int NEGOTIATION_BYTES_MAX = 64 << 10;
 
     private static final int SILENT_MS_MAX = 30_000;
@@ -33,7 +33,7 @@ final class Strangers {
         this.countMax = countMax;
     }
 
-    /** Stands behind TLS in the pipeline of one connection, and counts it until it has a name or is closed. */
+    /** Follows the TLS handler in a connection's pipeline, and counts the connection until it authenticates or closes. */
     final class Watch extends ChannelInboundHandlerAdapter {
         private @Nullable Future<?> silence;
         private boolean named;
@@ -78,7 +78,7 @@ final class Strangers {
             super.channelInactive(ctx);
         }
 
-        /** It has a name, or is gone. */
+        /** Stops counting the connection, because it has authenticated or closed. */
         void onNamed() {
             endSilence();
             named = true;

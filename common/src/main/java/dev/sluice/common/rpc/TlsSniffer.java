@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks at the first byte of a connection: one with TLS is decrypted from there on, others go on as they are, if they may. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** Detects TLS from the first byte of a connection and installs the TLS handler. Closes plaintext connections if TLS is required. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class TlsSniffer extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(TlsSniffer.class);
-    /** Begins the record that a handshake begins with; no other protocol of ours begins so. */
+    /** The content type of a TLS handshake record. No other supported protocol starts with this byte. */
     private static final byte HANDSHAKE = 22;
 
     private final Tls tls;
@@ -31,7 +31,7 @@ final class TlsSniffer extends ByteToMessageDecoder {
         this.handshakeMsMax = handshakeMsMax;
     }
 
-    /** Who comes with TLS speaks first, and at once; others may be silent for as long as they like, where they may come at all. */
+    /** A TLS client sends first and immediately, so idle connections time out if TLS is required. Plaintext clients may stay idle. */
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         if (port.required()) {

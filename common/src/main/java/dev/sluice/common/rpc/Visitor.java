@@ -11,8 +11,8 @@ import io.netty.channel.ChannelHandlerContext;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** Who is at the other end of a connection to a guarded server: by the certificate, until the client says more by Kerberos. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** The client identity of one connection under access control: the certificate's name, unless Kerberos authentication replaces it. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class Visitor {
     private final Guard guard;
     private @Nullable String name;
@@ -34,7 +34,7 @@ final class Visitor {
         return Math.min(limits.frameBytesMax(), ofStrangers);
     }
 
-    /** Answers a step of the negotiation; false if this server has no Kerberos. A client that fails loses its connection. */
+    /** Handles one SASL step; returns false if Kerberos is not configured. A failed step closes the connection. */
     boolean negotiates(
             ChannelHandlerContext ctx, NegotiationRequest request, Responder<NegotiationResponse> responder) {
         Kerberos kerberos = guard.kerberos();

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the base types of the wire into our values and back. */
+/** Converts between the protocol's base types and Sluice's value types. */
 public final class Wire {
     private static final Map<ErrorCode, WireErrorCode> ERRORS = errors();
 
@@ -33,7 +33,7 @@ public final class Wire {
         return WireAddress.of(address.host(), address.port());
     }
 
-    /** No address for null. */
+    /** Converts null to the unset address. */
     public static WireAddress addressOrNone(@Nullable HostPort address) {
         return address == null ? new WireAddress() : address(address);
     }
@@ -42,14 +42,14 @@ public final class Wire {
         return addresses.stream().map(Wire::address).toList();
     }
 
-    /** Empty for no address. */
+    /** Returns empty for a null or unset address. */
     public static Optional<HostPort> find(@Nullable WireAddress address) {
         return address != null && address.isSet() && address.port() > 0
                 ? Optional.of(new HostPort(address.host(), address.port()))
                 : Optional.empty();
     }
 
-    /** The address, from whichever of the twin fields has one; empty if neither has. */
+    /** Returns the IPv4 address if it is set, otherwise the host name form; empty if neither is set. */
     public static Optional<HostPort> find(@Nullable WireAddress address, @Nullable WireHostPort byName) {
         Optional<HostPort> found = find(address);
         return found.isPresent() || byName == null || byName.hostAndPort().isEmpty()
@@ -57,23 +57,23 @@ public final class Wire {
                 : Optional.of(HostPort.parse(byName.hostAndPort()));
     }
 
-    /** Throws {@link IllegalArgumentException} for no address. */
+    /** Throws {@link IllegalArgumentException} if the address is unset. */
     public static HostPort hostPort(WireAddress address) {
         return find(address).orElseThrow(() -> new IllegalArgumentException("expected an address, found none"));
     }
 
-    /** Leaves out what is no address. */
+    /** Skips unset addresses. */
     public static List<HostPort> hostPorts(Collection<WireAddress> addresses) {
         return addresses.stream().map(Wire::find).flatMap(Optional::stream).toList();
     }
 
-    /** One instance per code: not to be read into. */
+    /** Returns a shared instance, which must not be decoded into. */
     @SuppressWarnings("NullAway") // every code is in the map
     public static WireErrorCode error(ErrorCode error) {
         return ERRORS.get(error);
     }
 
-    /** {@code ERR_UNKNOWN} for a name that we do not know, and for none. */
+    /** Returns {@code ERR_UNKNOWN} for null or an unknown name. */
     public static ErrorCode error(@Nullable WireErrorCode error) {
         return error == null ? ErrorCode.ERR_UNKNOWN : ErrorCode.of(error.name());
     }

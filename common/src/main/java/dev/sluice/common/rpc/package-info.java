@@ -1,13 +1,12 @@
 /**
- * Requests and streams between processes, in the frames of the Pegasus client protocol.
+ * RPCs and streams between processes, using the framing of the Pegasus client protocol.
  *
- * <p>The seam is {@link dev.sluice.common.rpc.RpcClient} and {@link dev.sluice.common.rpc.RpcHandlers}; the Netty
- * implementation ({@link dev.sluice.common.rpc.NettyRpcServer}, {@link dev.sluice.common.rpc.NettyRpcClient}) stands
- * behind them. Task codes are named in {@link dev.sluice.common.rpc.DataRpcs}, {@link dev.sluice.common.rpc.AdminRpcs} and
- * {@link dev.sluice.common.rpc.InternalRpcs}. Nothing here knows what the messages mean, except the hello with which
- * servers greet each other.
+ * <p>Start with {@link dev.sluice.common.rpc.RpcClient} and {@link dev.sluice.common.rpc.RpcHandlers}. The Netty implementation is {@link
+ * dev.sluice.common.rpc.NettyRpcServer} and {@link dev.sluice.common.rpc.NettyRpcClient}. Task codes are defined in {@link
+ * dev.sluice.common.rpc.DataRpcs}, {@link dev.sluice.common.rpc.AdminRpcs} and {@link dev.sluice.common.rpc.InternalRpcs}. The transport
+ * interprets only the hello between servers and the authentication messages.
  *
- * <p>Whatever arrives is bounded by its frame, and harms at most the connection that it came on.
+ * <p>Decoding is bounded by the frame size, and bad input affects only its own connection.
  */
 @NullMarked
 package dev.sluice.common.rpc;
