@@ -1,9 +1,9 @@
 package dev.sluice.common;
 
 /**
- * Version of a partition's configuration. It only grows.
+ * The version of a partition's configuration, like a Raft term. It only increases.
  *
- * @param number 0 for a partition that was never configured, else from 1 up
+ * @param number 0 for a partition that was never configured, otherwise positive
  */
 public record Ballot(long number) implements Comparable<Ballot> {
     /** The ballot of a partition that has no configuration yet. */

@@ -6,10 +6,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The error codes of the client protocol, in the order of their numbers.
+ * The error codes of the client protocol, in numeric order.
  *
- * <p>Only the names travel. These are the names that every client knows; a name outside this list makes the Java client
- * give up the connection, so no other may be sent.
+ * <p>Only the names are sent on the wire. Every client knows these names. An unknown name makes Pegasus' Java client drop the connection,
+ * so no other name may be sent.
  */
 public enum ErrorCode {
     ERR_OK,

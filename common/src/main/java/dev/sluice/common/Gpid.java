@@ -3,13 +3,13 @@ package dev.sluice.common;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names one partition of one app.
+ * The global id of a partition.
  *
- * @param appId id of the app, from 1 up, never used twice
- * @param partitionIndex from 0 up
+ * @param appId the app's id; starts at 1 and is never reused
+ * @param partitionIndex the zero-based index within the app
  */
 public record Gpid(int appId, int partitionIndex) implements Comparable<Gpid> {
-    /** Reads {@code app_id.partition_index}, as {@link #toString} writes it. */
+    /** Parses {@code app_id.partition_index}, the format of {@link #toString}. */
     public static Gpid parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 0) {
@@ -25,7 +25,7 @@ public record Gpid(int appId, int partitionIndex) implements Comparable<Gpid> {
                 : Integer.compare(appId, other.appId);
     }
 
-    // By hand, as the order is: partitions are the keys of most maps.
+    // Written out for speed, like compareTo: gpids are the keys of most maps.
 
     @Override
     public boolean equals(@Nullable Object other) {

@@ -3,9 +3,9 @@ package dev.sluice.common;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a server, as it is printed and as the members of a configuration are named.
+ * A server's address, which also identifies it in partition configurations.
  *
- * @param host IPv4 address or name
+ * @param host an IPv4 address or a host name
  * @param port 1 to 65535
  */
 public record HostPort(String host, int port) implements Comparable<HostPort> {
@@ -16,7 +16,7 @@ public record HostPort(String host, int port) implements Comparable<HostPort> {
         }
     }
 
-    /** Reads {@code host:port}. */
+    /** Parses {@code host:port}. Throws {@link IllegalArgumentException} if the text is malformed. */
     public static HostPort parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 0) {
@@ -37,7 +37,7 @@ public record HostPort(String host, int port) implements Comparable<HostPort> {
         return byHost == 0 ? Integer.compare(port, other.port) : byHost;
     }
 
-    // By hand, as the order is: addresses are the keys of most maps.
+    // Written out for speed, like compareTo: addresses are the keys of most maps.
 
     @Override
     public boolean equals(@Nullable Object other) {

@@ -1,7 +1,6 @@
 /**
- * Values that every part of Sluice speaks of: partitions, addresses, ballots, decrees, error codes.
- *
- * <p>Immutable, without I/O.
+ * Immutable value types shared by all modules: partition ids, addresses, ballots and error codes. Start with {@link
+ * dev.sluice.common.Gpid}.
  */
 @NullMarked
 package dev.sluice.common;

@@ -8,10 +8,9 @@ import org.apache.thrift.protocol.TProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that stands in a message where a struct is announced, and is written without one.
+ * The base class of values that are tagged as a Thrift struct but serialized without struct framing.
  *
- * <p>It is mutable only because generated code makes it first and reads into it then; everybody else makes it with a value
- * and leaves it so.
+ * <p>Instances are mutable only because generated code constructs them and then reads into them. Treat them as immutable.
  */
 public abstract class BareType<T extends BareType<T, V>, V extends Comparable<V>> implements TBase<T, TFieldIdEnum> {
     private V value;
@@ -85,7 +84,7 @@ public abstract class BareType<T extends BareType<T, V>, V extends Comparable<V>
         throw hasNoFields();
     }
 
-    /** Called by generated code after reading; every value is a valid one. */
+    /** Called by generated code after reading. Does nothing, because every value is valid. */
     public final void validate() {}
 
     private IllegalArgumentException hasNoFields() {

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TProtocol;
 
-/** Bytes: keys, values, patterns. */
+/** A byte string: a key, value or pattern. */
 public final class Blob extends BareType<Blob, Blob.Bytes> {
     public Blob() {
         this(Bytes.EMPTY);
@@ -19,12 +19,12 @@ public final class Blob extends BareType<Blob, Blob.Bytes> {
         super(bytes);
     }
 
-    /** Takes the bytes as they are, without a copy. */
+    /** Wraps the array without copying it. */
     public static Blob of(byte[] bytes) {
         return new Blob(new Bytes(bytes));
     }
 
-    /** The bytes themselves, not a copy. */
+    /** Returns the underlying array, not a copy. */
     public byte[] bytes() {
         return value().array;
     }
@@ -38,7 +38,7 @@ public final class Blob extends BareType<Blob, Blob.Bytes> {
     Bytes readValue(TProtocol protocol) throws TException {
         ByteBuffer read = protocol.readBinary();
         if (read.hasArray() && read.remaining() == read.array().length) {
-            return new Bytes(read.array()); // made for this value alone
+            return new Bytes(read.array()); // allocated for this value, so no copy is needed
         }
         byte[] array = new byte[read.remaining()];
         read.get(array);
@@ -55,7 +55,7 @@ public final class Blob extends BareType<Blob, Blob.Bytes> {
         return Bytes.EMPTY;
     }
 
-    /** An array with the equality and order of its content. */
+    /** An array that is compared by content. */
     static final class Bytes implements Comparable<Bytes> {
         private static final Bytes EMPTY = new Bytes(new byte[0]);
 

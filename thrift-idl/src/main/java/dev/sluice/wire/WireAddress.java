@@ -3,7 +3,7 @@ package dev.sluice.wire;
 import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TProtocol;
 
-/** An IPv4 address with port: address in the high 32 bits, then the port in 16, then 1; 0 for no address. */
+/** An IPv4 address and port in 64 bits: the address in the high 32, the port in the next 16, then the type 1. 0 means unset. */
 public final class WireAddress extends BareType<WireAddress, Long> {
     private static final long IPV4 = 1;
     private static final long KIND_MASK = 3;
@@ -25,7 +25,7 @@ public final class WireAddress extends BareType<WireAddress, Long> {
         if (port < 0 || port > 65535) {
             throw notAnAddress(ipv4, port);
         }
-        // By hand: every address of every message comes through here.
+        // Parsed manually for speed: this runs for every address in every message.
         long packed = 0;
         int begin = 0;
         for (int i = 0; i < 4; i++) {
@@ -55,7 +55,7 @@ public final class WireAddress extends BareType<WireAddress, Long> {
         return octet;
     }
 
-    /** False for no address, and for kinds of address that no client sends. */
+    /** False if the address is unset or is not of the IPv4 type. */
     public boolean isSet() {
         return (value() & KIND_MASK) == IPV4;
     }

@@ -4,8 +4,8 @@ import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TProtocol;
 
 /**
- * A host by name with port: string, i16, i8 (0 = none, 1 = set), one behind the other. Accepted, never sent. One that says it is
- * set, and has no host or no port, counts as none.
+ * A host name and port, encoded as a string, an i16 and an i8 (0 = unset, 1 = set). Sluice accepts this type but never sends it. A value
+ * that is marked as set but lacks a host or port counts as unset.
  */
 public final class WireHostPort extends BareType<WireHostPort, String> {
     public WireHostPort() {
@@ -20,7 +20,7 @@ public final class WireHostPort extends BareType<WireHostPort, String> {
         super(hostAndPort);
     }
 
-    /** {@code host:port}, empty for none. */
+    /** Returns {@code host:port}, or an empty string if unset. */
     public String hostAndPort() {
         return value();
     }

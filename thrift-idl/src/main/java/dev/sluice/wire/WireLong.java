@@ -3,7 +3,7 @@ package dev.sluice.wire;
 import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TProtocol;
 
-/** A number that is a whole argument by itself; unlike the other base types it is tagged as what it is. */
+/** A 64-bit integer that is a whole RPC argument. Unlike most base types, it is tagged as an i64 rather than a struct. */
 public final class WireLong extends BareType<WireLong, Long> {
     public WireLong() {
         this(0L);

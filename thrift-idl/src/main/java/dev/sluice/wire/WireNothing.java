@@ -2,7 +2,7 @@ package dev.sluice.wire;
 
 import org.apache.thrift.protocol.TProtocol;
 
-/** The result of a request that has none and is never answered. */
+/** The placeholder result type of a one-way request. */
 public final class WireNothing extends BareType<WireNothing, Boolean> {
     public WireNothing() {
         super(false);

@@ -3,7 +3,7 @@ package dev.sluice.wire;
 import org.apache.thrift.TException;
 import org.apache.thrift.protocol.TProtocol;
 
-/** A text that is a whole argument or result by itself; unlike the other base types it is tagged as what it is. */
+/** A string that is a whole RPC argument or result. Unlike most base types, it is tagged as a string rather than a struct. */
 public final class WireString extends BareType<WireString, String> {
     public WireString() {
         this("");

@@ -1,6 +1,6 @@
 /**
- * The base types of the protocol. In messages they are tagged as structs, but written bare: without field headers and
- * without a stop byte. Generated code cannot do that, so these are written by hand; the messages around them are generated.
+ * The protocol's base types, which are tagged as structs but serialized without field headers or a stop byte. Generated Thrift code cannot
+ * do that, so they are written manually. Start with {@link dev.sluice.wire.BareType}.
  */
 @NullMarked
 package dev.sluice.wire;

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Answers remote commands that come as {@code RPC_CLI_CLI_CALL}. */
+/** The RPC handler for remote commands ({@code RPC_CLI_CLI_CALL}). */
 public final class CommandHandler {
-    /** Commands repeat their arguments in JSON answers and in the log. */
+    /** The request size is limited because commands echo their arguments in replies and in the log. */
     private static final int BYTES_MAX = 1 << 20;
 
     private CommandHandler() {}
 
-    /** Adds the handler. Commands run on the executor, since some of them wait for a disk; one that has too much to do lets them fail as busy. */
+    /** Registers the handler. Commands may block on disk, so they run on the executor; a rejected task fails with {@code ERR_BUSY}. */
     public static void register(RpcHandlers handlers, RemoteCommands commands, Executor executor) {
         handlers.on(AdminRpcs.REMOTE_COMMAND, Access.CLIENTS, (caller, header, request, responder) -> {
             if (header.bodyBytes() > BYTES_MAX) {

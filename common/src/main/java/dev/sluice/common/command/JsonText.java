@@ -14,12 +14,12 @@ public final class JsonText {
 
     private JsonText() {}
 
-    /** Maps, lists, texts, numbers and nulls, over several lines. The order of a map is kept. */
+    /** Pretty-prints maps, lists, strings, numbers and nulls. Map order is preserved. */
     public static String indented(Object value) {
         return write(INDENTED, value);
     }
 
-    /** The same on one line, without spaces. */
+    /** Prints the value on one line, without spaces. */
     public static String compact(Object value) {
         return write(MAPPER.writer(), value);
     }

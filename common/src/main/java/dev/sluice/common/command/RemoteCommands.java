@@ -11,10 +11,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The commands of one server, by name. {@code help} and {@code server-info} are always there. Safe for use by several
- * threads.
- */
+/** The registry of a server's remote commands. {@code help} and {@code server-info} are built in. Thread-safe. */
 public final class RemoteCommands {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCommands.class);
     private static final List<String> HELP_ALIASES = List.of("h", "H", "Help");
@@ -22,7 +19,7 @@ public final class RemoteCommands {
 
     private final Map<String, Command> commands = new ConcurrentSkipListMap<>();
 
-    /** Answers a command. Runs on the thread that executes it; may block only as long as a caller waits (5 s). */
+    /** Executes a command on the calling thread. It should not block for longer than the client's timeout (5 s). */
     @FunctionalInterface
     public interface Handler {
         String answer(List<String> arguments);
@@ -38,7 +35,7 @@ public final class RemoteCommands {
                 ServerInfo.COMMAND, "- version, build and start time of this server", arguments -> serverInfo.toJson());
     }
 
-    /** Adds a command. The help begins with its arguments, if it has any. Throws if the name is taken. */
+    /** Adds a command. The help text starts with its arguments, if any. Throws if the name is taken. */
     public RemoteCommands register(String name, String help, Handler handler) {
         if (commands.putIfAbsent(name, new Command(help, handler)) != null) {
             throw new IllegalArgumentException("there is a remote command '" + name + "' already");
@@ -58,7 +55,7 @@ public final class RemoteCommands {
         return register(name, help, arguments -> bool(name, config, option, arguments));
     }
 
-    /** Runs a command. A name that is not there, and a handler that fails, give a text too. */
+    /** Runs a command and returns its output. An unknown command or a failed handler returns an error text. */
     public String execute(String name, List<String> arguments) {
         Command command = commands.get(name);
         if (command == null) {
@@ -128,14 +125,14 @@ public final class RemoteCommands {
         return answer(Map.of());
     }
 
-    /** An answer of these fields, which says that all went well. */
+    /** Formats a success reply with the given fields. */
     public static String answer(Map<String, Object> fields) {
         TreeMap<String, Object> sorted = new TreeMap<>(fields);
         sorted.put("error", OK);
         return JsonText.indented(sorted);
     }
 
-    /** Does it and says so; an argument that it refuses becomes the error of the answer. */
+    /** Runs the action and returns a success reply, or an error reply if it throws {@code IllegalArgumentException}. */
     public static String answering(Runnable action) {
         try {
             action.run();
@@ -145,7 +142,7 @@ public final class RemoteCommands {
         }
     }
 
-    /** An answer that says what is wrong. */
+    /** Formats an error reply. */
     public static String error(String text) {
         return JsonText.indented(Map.of("error", text));
     }

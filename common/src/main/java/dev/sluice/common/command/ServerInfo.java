@@ -11,15 +11,15 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * What {@code server-info} says about a process.
+ * The build and start time of a process, as reported by {@code server-info}.
  *
- * @param gitSha the commit that was built, with {@code -dirty} if files had been changed since; {@code unknown} without git
+ * @param gitSha the commit that was built, with {@code -dirty} if it had local changes; {@code unknown} without git
  * @param startTime {@code YYYY-MM-DD hh:mm:ss}, UTC
  */
 public record ServerInfo(String version, String gitSha, String buildType, String startTime) {
-    /** The remote command that answers with this. */
+    /** The name of the remote command. */
     public static final String COMMAND = "server-info";
-    /** The field that says which format version the server reads, at most; the first release does not have it. */
+    /** The field with the newest format version that the server can read. The first release omits it. */
     public static final String NEWEST_FORMAT = "newest_format";
 
     private static final String COMMIT = commit();
@@ -27,7 +27,7 @@ public record ServerInfo(String version, String gitSha, String buildType, String
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss").withZone(ZoneOffset.UTC);
 
-    /** A process of this build that started at that time, in milliseconds since 1970. */
+    /** Describes a process of this build that started at the given time, in Unix milliseconds. */
     public static ServerInfo startedAt(long wallMs) {
         Package build = ServerInfo.class.getPackage();
         String version = build.getImplementationVersion();

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** The remote commands that every server has beside its own: options and meters. */
+/** The remote commands for options and metrics that every server has. */
 public final class StandardCommands {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss").withZone(ZoneOffset.UTC);
@@ -30,7 +30,6 @@ public final class StandardCommands {
         this.clock = clock;
     }
 
-    /** Adds them. */
     public static void register(RemoteCommands commands, Settings settings, Metrics metrics, Clock clock) {
         StandardCommands standard = new StandardCommands(settings, metrics, clock);
         commands.register("config-dump", "- all options with their values", arguments -> settings.toIni())
@@ -54,7 +53,7 @@ public final class StandardCommands {
                         "<text> ... - meters whose name ends with one of the texts",
                         arguments ->
                                 standard.counters(name -> arguments.stream().anyMatch(name::endsWith)))
-                // Lines are written as they come; there is nothing that could be waiting.
+                // Log lines are written unbuffered, so there is nothing to flush.
                 .register("flush-log", "- write what is logged to the disk", arguments -> "Flush done.");
     }
 
@@ -112,12 +111,12 @@ public final class StandardCommands {
         return JsonText.compact(fields);
     }
 
-    /** By name, with the labels behind it where there are some. */
+    /** Returns all metric values, keyed by name plus any labels. */
     private Map<String, Double> numbers() {
         Map<String, Double> numbers = new TreeMap<>();
         for (Metrics.Value each : metrics.values()) {
             String labels = each.labels().isEmpty() ? "" : each.labels().toString();
-            // JSON has no word for what is no number.
+            // JSON cannot represent NaN or infinity.
             numbers.put(each.name() + labels, Double.isFinite(each.value()) ? each.value() : 0);
         }
         return numbers;

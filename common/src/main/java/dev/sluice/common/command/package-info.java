@@ -1,7 +1,8 @@
 /**
- * Remote commands: short texts in, text or JSON out, the same on every server, by RPC and later by HTTP.
+ * Remote commands: named admin commands that take string arguments and return text or JSON. Start with {@link
+ * dev.sluice.common.command.RemoteCommands}.
  *
- * <p>Names and answers are those of Pegasus where it has the command, since its tools read them.
+ * <p>Commands that Pegasus also has keep its names and output, because its tools parse them.
  */
 @NullMarked
 package dev.sluice.common.command;

@@ -3,11 +3,11 @@ package dev.sluice.common.config;
 import dev.sluice.common.HostPort;
 import java.util.List;
 
-/** Options that are lists of addresses. */
+/** Parses options whose value is a list of addresses. */
 public final class Addresses {
     private Addresses() {}
 
-    /** The addresses in their order. Throws {@link ConfigException} with the option if one is none. */
+    /** Returns the addresses in order. Throws a {@link ConfigException} that names the option if one is invalid. */
     public static List<HostPort> of(Config config, Option<List<String>> option) {
         try {
             return config.get(option).stream().map(HostPort::parse).toList();

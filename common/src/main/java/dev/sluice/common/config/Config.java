@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The values of all options of one program. Safe for use by several threads. */
+/** The values of all options of one program. Thread-safe. */
 public final class Config {
     private static final Logger LOG = LoggerFactory.getLogger(Config.class);
 
     private final ConfigSchema schema;
-    /** By {@code [section] name}; what is not here has its default. */
+    /** Keyed by {@code [section] name}. Options that are absent have their default. */
     private final Map<String, Object> values = new ConcurrentHashMap<>();
 
     private final Map<String, List<Consumer<Object>>> listeners = new ConcurrentHashMap<>();
@@ -31,38 +31,35 @@ public final class Config {
         return of(schema, Map.of());
     }
 
-    /**
-     * Defaults, and over them the given texts by {@code section.name}. Throws {@link ConfigException} with the names of
-     * all bad ones.
-     */
+    /** Applies overrides, keyed by {@code section.name}, to the defaults. Throws a {@link ConfigException} that lists all invalid ones. */
     public static Config of(ConfigSchema schema, Map<String, String> overrides) {
         return build(schema, null, List.of(), overrides);
     }
 
-    /** Reads a file. Throws {@link ConfigException} with the names of all that is unknown or bad in it. */
+    /** Reads a file. Throws a {@link ConfigException} that lists all unknown or invalid options. */
     public static Config load(Path file, ConfigSchema schema) {
         return load(file, schema, Map.of());
     }
 
-    /** Reads a file, and puts the given texts by {@code section.name} over it. */
+    /** Reads a file and applies overrides, keyed by {@code section.name}. */
     public static Config load(Path file, ConfigSchema schema, Map<String, String> overrides) {
         return build(schema, file, IniFile.read(file), overrides);
     }
 
-    /** The value now. Throws {@link IllegalArgumentException} for an option that the schema does not have. */
+    /** Returns the current value. Throws {@link IllegalArgumentException} if the option is not in the schema. */
     public <T> T get(Option<T> option) {
         Object value = values.get(option.toString());
         if (value == null) {
             require(option);
             return option.defaultValue();
         }
-        // Values are only put in by set and build, as what the option of that name parsed.
+        // Only set and build store values, and always with the option's own type.
         @SuppressWarnings("unchecked")
         T typed = (T) value;
         return typed;
     }
 
-    /** Changes a mutable option at run time, and tells its listeners before it returns. */
+    /** Changes a mutable option at run time and notifies its listeners synchronously. */
     public <T> void set(Option<T> option, T value) {
         require(option);
         if (!option.isMutable()) {
@@ -77,10 +74,10 @@ public final class Config {
         }
     }
 
-    /** Hears each change of the option, on the thread that makes it; must not block. */
+    /** Adds a change listener. It runs on the thread that changes the option and must not block. */
     public <T> void onChange(Option<T> option, Consumer<T> listener) {
         require(option);
-        // The listeners of a name hear only values of the option of that name.
+        // A listener only receives values of its own option.
         @SuppressWarnings("unchecked")
         Consumer<Object> untyped = (Consumer<Object>) listener;
         listeners
@@ -88,7 +85,7 @@ public final class Config {
                 .add(untyped);
     }
 
-    /** The names of the sections {@code [kind.<name>]} that are there, sorted. */
+    /** Returns the sorted names of the configured {@code [kind.<name>]} sections. */
     public List<String> names(String kind) {
         String prefix = kind + ".";
         return values.keySet().stream()
@@ -104,7 +101,7 @@ public final class Config {
                 .toList();
     }
 
-    /** The value as it would stand in a file. */
+    /** Formats the current value in configuration file syntax. */
     public <T> String print(Option<T> option) {
         return option.print(get(option));
     }
@@ -134,7 +131,7 @@ public final class Config {
         return config;
     }
 
-    /** Takes a line of a file, or says what is wrong with it. */
+    /** Applies one line of a file. Returns the error message if the line is invalid. */
     private Optional<String> put(IniFile.Entry line, @Nullable Path file) {
         Optional<Option<?>> declared = schema.find(line.section(), line.name());
         if (declared.isEmpty()) {

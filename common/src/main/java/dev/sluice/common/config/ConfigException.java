@@ -1,6 +1,6 @@
 package dev.sluice.common.config;
 
-/** A configuration that cannot be used. The message names every bad option and what was expected of it. */
+/** An invalid configuration. The message names every bad option and what was expected. */
 public final class ConfigException extends RuntimeException {
     public ConfigException(String message) {
         super(message);

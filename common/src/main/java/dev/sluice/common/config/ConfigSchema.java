@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The options that a program knows. What is not in here may not stand in its file. Immutable. */
+/** The options that a program accepts; any other option in its file is an error. Immutable. */
 public final class ConfigSchema {
     private final List<Option<?>> options;
-    /** Servers look options up all the time, since some change while they run. */
+    /** An index for fast lookups: servers read mutable options on every use. */
     private final Map<String, List<Option<?>>> byName;
 
     private ConfigSchema(List<Option<?>> options) {
@@ -52,7 +52,7 @@ public final class ConfigSchema {
         return new ConfigSchema(options);
     }
 
-    /** The options of both; one that is the same object in both counts once. */
+    /** Returns the union of both schemas. An option instance that is in both is included once. */
     public ConfigSchema and(ConfigSchema other) {
         Set<Option<?>> both = new LinkedHashSet<>(options);
         both.addAll(other.options);
@@ -63,14 +63,14 @@ public final class ConfigSchema {
         return options;
     }
 
-    /** An INI file with every option at its default, and what it means above it. */
+    /** Generates an INI file with every option at its default, preceded by its documentation. */
     public String toIni() {
         return toIni(Map.of());
     }
 
     /**
-     * The same with some values set, by {@code section.name}; of a section {@code [kind.<name>]} those that have a value
-     * there are written, else one as a comment.
+     * Generates the INI file with the given values, keyed by {@code section.name}. Each {@code [kind.<name>]} section that has a value is
+     * written; a kind without any gets a commented-out template.
      */
     public String toIni(Map<String, String> values) {
         Config config = Config.of(this, values);

@@ -9,17 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The lines of an INI file. Dots in names mean nothing, and {@code ${...}} is not substituted.
+ * Parses an INI file. Dots in names have no special meaning, and {@code ${...}} is not substituted.
  *
- * <p>A line that begins with {@code #} or {@code ;} is a comment, and so is the rest of a line behind white space and one of
- * them. A {@code \} behind white space at the end of a line goes on with the next one. How values are written: {@link IniValue}.
+ * <p>{@code #} or {@code ;} starts a comment at the beginning of a line or after whitespace. A trailing {@code \} after whitespace
+ * continues the line. See {@link IniValue} for the syntax of values.
  */
 final class IniFile {
     /**
-     * One line.
+     * One name-value line.
      *
-     * @param section empty for a line above all sections
-     * @param number of the line, from 1 on
+     * @param section empty for a line before the first section
+     * @param number the line number, starting at 1
      */
     record Entry(String section, String name, IniValue value, int number) {}
 

@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The value of a line of an INI file: plain text, or text in quotes, in which {@code #} and {@code ;} begin no comment. Several
- * texts in quotes with commas between them are a list.
+ * A value in an INI file: plain text, or quoted text in which {@code #} and {@code ;} do not start a comment. Several quoted strings
+ * separated by commas form a list.
  *
- * @param isCut whether plain text ended at a comment that could have been meant as text
+ * @param isCut whether plain text was ended by a comment that may have been intended as part of the value
  */
 record IniValue(String text, boolean isCut) {
     private static final Pattern QUOTED_ELEMENT = Pattern.compile(",\\s*\"[^\"]*\"\\s*(,|$)");
 
-    /** @throws IllegalArgumentException for what can be read in more than one way; the message has the name */
+    /** @throws IllegalArgumentException if the value is ambiguous; the message includes the name */
     static IniValue read(String name, String raw) {
         return isQuote(raw, 0) ? quoted(name, raw) : plain(name, raw);
     }
 
-    /** The text as {@link #read} takes it, in quotes only where it needs them. */
+    /** Formats text so that {@link #read} parses it back, quoting it only if necessary. */
     static String write(String text) {
         for (String written : List.of(text, inQuotes(text, "\""), inQuotes(text, "'"))) {
             if (isReadAs(written, text)) {
@@ -53,11 +53,11 @@ record IniValue(String text, boolean isCut) {
         return new IniValue(text, end < raw.length());
     }
 
-    /** Where a comment begins, or the text ends. */
+    /** Returns the index at which a comment starts, or the length of the text. */
     private static int endOfPlain(String raw) {
         int at = 0;
         while (at < raw.length() && !beginsComment(raw, at)) {
-            // What stands between two quotes belongs together.
+            // Skip over quoted text.
             int closing = raw.charAt(at) == '"' ? raw.indexOf('"', at + 1) : -1;
             at = closing < 0 ? at + 1 : closing + 1;
         }
@@ -92,7 +92,7 @@ record IniValue(String text, boolean isCut) {
         return new IniValue(String.join(",", elements), false);
     }
 
-    /** Appends what stands in the quotes that begin there, and gives the place behind them. */
+    /** Appends the quoted string that starts at {@code opening}, and returns the index after its closing quote. */
     private static int readQuoted(String name, String raw, int opening, StringBuilder text) {
         char quote = raw.charAt(opening);
         int i = opening + 1;

@@ -4,10 +4,10 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One option: where it stands in the file, what it takes, and what it means. Immutable; the methods that set something
- * give a changed copy. Made by {@link Options}.
+ * The declaration of an option: its section, name, type and documentation. Immutable; setters return a modified copy. Created by {@link
+ * Options}.
  *
- * <p>A section {@code [kind.<name>]} stands for any number of sections of that kind; {@link #in} names one of them.
+ * <p>A section {@code [kind.<name>]} is a template for any number of sections of that kind; {@link #in} selects one of them.
  */
 public final class Option<T> {
     static final String ANY_NAME = "<name>";
@@ -46,12 +46,12 @@ public final class Option<T> {
         this.mutable = mutable;
     }
 
-    /** What holds when the file does not say. Every option needs one. */
+    /** Sets the default value, which every option needs. */
     public Option<T> defaultValue(T value) {
         return new Option<>(section, name, type, value, min, max, doc, mutable);
     }
 
-    /** The smallest and the largest value allowed. */
+    /** Sets the allowed range, inclusive. */
     public Option<T> range(T smallest, T largest) {
         Comparator<T> order = type.order();
         if (order == null || order.compare(smallest, largest) > 0) {
@@ -60,17 +60,17 @@ public final class Option<T> {
         return new Option<>(section, name, type, defaultValue, smallest, largest, doc, mutable);
     }
 
-    /** One line that says what it does. Every option needs one. */
+    /** Sets the one-line description, which every option needs. */
     public Option<T> doc(String line) {
         return new Option<>(section, name, type, defaultValue, min, max, line, mutable);
     }
 
-    /** It can be changed while the server runs. */
+    /** Allows the option to be changed at run time. */
     public Option<T> mutable() {
         return new Option<>(section, name, type, defaultValue, min, max, doc, true);
     }
 
-    /** This option of the section {@code [kind.<sectionName>]}, for an option that is declared for the whole kind. */
+    /** Returns the instance of this template option for the section {@code [kind.<sectionName>]}. */
     public Option<T> in(String sectionName) {
         if (!isOfKind()) {
             throw new IllegalStateException(this + " is not declared for sections of the form [kind.<name>]");
@@ -102,17 +102,14 @@ public final class Option<T> {
         return defaultValue;
     }
 
-    /**
-     * Reads a value as it stands in a file or a command. Throws {@link ConfigException}, which names the option and what
-     * is expected.
-     */
+    /** Parses and validates a value from a file or command. Throws a {@link ConfigException} that names the option and what is expected. */
     public T parse(String text) {
         T value = read(text);
         check(value);
         return value;
     }
 
-    /** The same without the check of the range. */
+    /** Parses a value without checking its range. */
     T read(String text) {
         try {
             return type.parse().apply(text.trim());
@@ -125,12 +122,12 @@ public final class Option<T> {
         return type.kind();
     }
 
-    /** The value as {@link #parse} takes it. */
+    /** Formats a value in the syntax that {@link #parse} accepts. */
     public String print(T value) {
         return type.print().apply(value);
     }
 
-    /** What it takes, for a person: {@code integer from 0 to 1000}. */
+    /** Describes the valid values, for example {@code integer from 0 to 1000}. */
     public String expected() {
         return min == null || max == null
                 ? type.name()
@@ -152,12 +149,12 @@ public final class Option<T> {
         return section.endsWith("." + ANY_NAME);
     }
 
-    /** {@code kind.} of {@code kind.<name>}. */
+    /** The {@code kind.} part of {@code kind.<name>}. */
     String kindPrefix() {
         return section.substring(0, section.length() - ANY_NAME.length());
     }
 
-    /** True if this is the declaration for an option of that section. */
+    /** True if this declaration covers the given section and name. */
     boolean declares(String actualSection, String actualName) {
         if (!name.equals(actualName)) {
             return false;

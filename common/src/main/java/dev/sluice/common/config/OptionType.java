@@ -10,13 +10,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the values of an option are written.
+ * Parses, formats and orders the values of one option type.
  *
- * @param name what a person reads: {@code integer}, {@code bytes}
- * @param parse text to value; throws {@link IllegalArgumentException} for text that is no value
- * @param print value to text that {@code parse} takes
- * @param order for ranges; null if values have no order
- * @param kind without unit
+ * @param name the human-readable name, such as {@code integer} or {@code bytes}
+ * @param parse throws {@link IllegalArgumentException} for invalid text
+ * @param print the inverse of {@code parse}
+ * @param order used for range checks; null if values are unordered
+ * @param kind the underlying type, ignoring units
  */
 record OptionType<T>(
         String name,

@@ -3,12 +3,12 @@ package dev.sluice.common.config;
 import java.util.List;
 
 /**
- * Begins the declaration of an option:
+ * Factory methods for option declarations:
  *
  * <pre>{@code
- * static final Option<Integer> SLOTS = Options.integer("replication", "max_concurrent_bulk_load_downloading_count")
- *         .defaultValue(5).range(0, 1000).doc("Downloads that a node runs at once.").mutable();
- * }</pre>
+ *  static final Option<Integer> SLOTS = Options.integer("replication", "max_concurrent_bulk_load_downloading_count")
+ *          .defaultValue(5).range(0, 1000).doc("Downloads that a node runs at once.").mutable();
+ *  }</pre>
  */
 public final class Options {
     private Options() {}
@@ -48,7 +48,7 @@ public final class Options {
         return new Option<>(section, name, OptionType.choice(List.of(words)));
     }
 
-    /** Words separated by commas; empty ones do not count. */
+    /** A comma-separated list. Empty elements are ignored. */
     public static Option<List<String>> list(String section, String name) {
         return new Option<>(section, name, OptionType.LIST);
     }

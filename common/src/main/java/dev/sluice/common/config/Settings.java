@@ -8,33 +8,30 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/**
- * The options of a running program as operators see and change them, by name. Whoever changes one through here changes it for
- * all, since the values are those of the {@link Config}.
- */
+/** Lets operators read and change a running program's options by name. Changes go to the underlying {@link Config}. */
 public final class Settings {
     private final Config config;
-    /** By name; by {@code section.name} where several sections have an option of that name. */
+    /** Keyed by name, or by {@code section.name} if the name occurs in several sections. */
     private final Map<String, Option<?>> options;
 
-    /** An option with its value now. */
+    /** An option with its current value. */
     public record Setting(
             String name, String section, ValueType type, boolean mutable, String doc, String expected, String value) {}
 
-    /** What became of a change. */
+    /** The result code of a change. */
     public enum Outcome {
         DONE,
         NO_SUCH_OPTION,
         NOT_MUTABLE,
-        /** The text is no value of this type. */
+        /** The text cannot be parsed as the option's type. */
         UNREADABLE,
         OUT_OF_RANGE
     }
 
     /**
-     * What became of a change.
+     * The result of a change.
      *
-     * @param reason for a person; empty if it is done
+     * @param reason a human-readable error message; empty on success
      */
     public record Change(Outcome outcome, String reason) {
         public boolean isDone() {
@@ -56,19 +53,19 @@ public final class Settings {
         }
     }
 
-    /** All, by name. */
+    /** Returns all options, sorted by name. */
     public List<Setting> all() {
         List<Setting> settings = new ArrayList<>();
         options.forEach((name, option) -> settings.add(describe(name, option)));
         return settings;
     }
 
-    /** The option of that name, or of that {@code section.name}. */
+    /** Looks up an option by name or by {@code section.name}. */
     public Optional<Setting> find(String name) {
         return option(name).map(option -> describe(name, option));
     }
 
-    /** Sets a mutable option to what the text says, if it is a value that it takes. */
+    /** Parses and validates the text, and sets the option if it is mutable. */
     public Change change(String name, String text) {
         Optional<Option<?>> found = option(name);
         return found.isEmpty()
@@ -76,7 +73,7 @@ public final class Settings {
                 : change(found.get(), text);
     }
 
-    /** All values as they would stand in a file. */
+    /** Formats all current values as an INI file. */
     public String toIni() {
         StringBuilder ini = new StringBuilder();
         Map<String, List<Option<?>>> bySection = options.values().stream()
@@ -128,7 +125,7 @@ public final class Settings {
                 name, option.section(), option.valueType(), option.isMutable(), option.doc(), option.expected(), text);
     }
 
-    /** Of an option of a kind of sections, that of each section that is there. */
+    /** Expands a template option to one option per configured section. */
     private static List<Option<?>> present(Config config, Option<?> option) {
         if (!option.isOfKind()) {
             return List.of(option);

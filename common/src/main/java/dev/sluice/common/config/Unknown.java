@@ -4,7 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What to tell somebody who wrote a name that does not exist. */
+/** Builds the error message for an unknown section or option, suggesting the closest option name. */
 final class Unknown {
     private Unknown() {}
 
@@ -29,7 +29,7 @@ final class Unknown {
         return "[" + section + "] " + name + " is not an option; the nearest is " + nearest;
     }
 
-    /** Edits (insert, delete, replace a character) between two words. */
+    /** The Levenshtein distance. */
     private static int distance(String one, String other) {
         int[] previous = new int[other.length() + 1];
         for (int j = 0; j <= other.length(); j++) {

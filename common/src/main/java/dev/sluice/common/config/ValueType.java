@@ -1,6 +1,6 @@
 package dev.sluice.common.config;
 
-/** What kind of value an option has, where its unit does not matter. */
+/** The type of an option's value, ignoring its unit. */
 public enum ValueType {
     INTEGER,
     LONG,

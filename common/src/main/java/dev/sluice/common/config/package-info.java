@@ -1,9 +1,8 @@
 /**
- * Options: declared once with type, default, range and one line of documentation, read from an INI file, and changed at
- * run time where they allow it.
+ * Configuration options: declared with a type, default, range and description, read from an INI file, and optionally changed at run time.
+ * Start with {@link dev.sluice.common.config.Option}, then {@link dev.sluice.common.config.Config}.
  *
- * <p>An unknown or bad option stops the start with its name and what was expected. Text from the file is taken as it
- * stands: nothing in it is substituted.
+ * <p>An unknown or invalid option fails startup with a message that names it. Values are literal; variables are not substituted.
  */
 @NullMarked
 package dev.sluice.common.config;

@@ -2,7 +2,7 @@ package dev.sluice.common.data;
 
 import java.util.Arrays;
 
-/** Whether bytes hold other bytes. Empty ones are in all. */
+/** Prefix, suffix and substring tests on byte arrays. An empty pattern always matches. */
 public final class Bytes {
     private Bytes() {}
 

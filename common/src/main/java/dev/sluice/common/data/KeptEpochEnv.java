@@ -4,21 +4,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** The env by which meta servers and replica servers know which epochs of an app are kept. */
+/** The app env that lists the kept epochs, shared by meta servers and replica servers. */
 public final class KeptEpochEnv {
-    /** Its value lists epochs, each as {@code epoch} or as {@code epoch@milliseconds since 1970} until which it is kept. */
+    /** The value is a comma-separated list of {@code epoch} or {@code epoch@expiry}, with the expiry in Unix milliseconds. */
     public static final String NAME = "replica.kept_epochs";
 
     private static final Pattern FORM = Pattern.compile("(\\d{1,18}(@\\d{1,18})?(,\\d{1,18}(@\\d{1,18})?){0,15})?");
 
     private KeptEpochEnv() {}
 
-    /** True if the env may have that value. */
+    /** True if the value is well-formed. */
     public static boolean isValid(String value) {
         return FORM.matcher(value).matches();
     }
 
-    /** The listed epochs, and until when each is kept; {@link Long#MAX_VALUE}: until it is released. An invalid value lists none. */
+    /** Returns the expiry of each listed epoch ({@link Long#MAX_VALUE} if it is kept until released); empty for an invalid value. */
     public static Map<Long, Long> parse(Map<String, String> envs) {
         Map<Long, Long> kept = new TreeMap<>();
         String value = envs.getOrDefault(NAME, "");

@@ -7,12 +7,11 @@ package dev.sluice.common.data;
 public final class PartitionHash {
     private static final long POLYNOMIAL = 0x9a6c9329ac4bc9b5L;
 
-    /** For each byte what it adds to the hash; then the same if 1, 2 … 7 bytes follow it, so that eight are taken at once. */
+    /** Eight lookup tables for the slicing-by-8 algorithm, which processes eight bytes per step. */
     private static final long[] TABLE = table();
 
     private PartitionHash() {}
 
-    /** Hash of those bytes. */
     public static long of(byte[] bytes, int offset, int length) {
         long crc = -1L;
         int i = offset;
@@ -29,12 +28,11 @@ public final class PartitionHash {
         return ~crc;
     }
 
-    /** Hash of those bytes. */
     public static long of(byte[] bytes) {
         return of(bytes, 0, bytes.length);
     }
 
-    /** Hash of a stored key: of its hash key, or of its sort key if the hash key is empty. */
+    /** Hashes the hash key of a stored key, or its sort key if the hash key is empty. */
     public static long ofStoredKey(byte[] storedKey) {
         int hashKeyLength = StoredKey.hashKeyLength(storedKey);
         return hashKeyLength > 0
@@ -42,7 +40,7 @@ public final class PartitionHash {
                 : of(storedKey, StoredKey.PREFIX_BYTES, storedKey.length - StoredKey.PREFIX_BYTES);
     }
 
-    /** Index of the partition that a hash belongs to; the hash counts as unsigned. */
+    /** Returns the partition index for a hash, which is treated as unsigned. */
     public static int partitionIndex(long hash, int partitionCount) {
         return (int) Long.remainderUnsigned(hash, partitionCount);
     }

@@ -3,20 +3,20 @@ package dev.sluice.common.data;
 import java.util.Arrays;
 
 /**
- * The key under which a row is stored and sent: two bytes of hash-key length (big-endian), the hash key, the sort key.
+ * The encoding of a row key on disk and on the wire: the hash key's length (two bytes, big-endian), the hash key, the sort key.
  *
- * <p>Keys are ordered bytewise, so all rows of one hash key stand together.
+ * <p>Keys are ordered bytewise, so the rows of one hash key are contiguous.
  */
 public final class StoredKey {
-    /** Bytes of the length in front of the hash key. */
+    /** The size of the length prefix. */
     public static final int PREFIX_BYTES = 2;
 
-    /** Longest hash key; the next length is the upper bound of full scans. */
+    /** The maximum hash key length. The length 65535 is reserved as the upper bound of full scans. */
     public static final int HASH_KEY_BYTES_MAX = 65534;
 
     private StoredKey() {}
 
-    /** Puts the key together. Throws {@link IllegalArgumentException} if the hash key is too long. */
+    /** Encodes a key. Throws {@link IllegalArgumentException} if the hash key is too long. */
     public static byte[] of(byte[] hashKey, byte[] sortKey) {
         if (hashKey.length > HASH_KEY_BYTES_MAX) {
             throw new IllegalArgumentException(
@@ -30,12 +30,12 @@ public final class StoredKey {
         return key;
     }
 
-    /** True if the bytes can be a stored key: a length, and at least that many bytes behind it. */
+    /** True if the bytes are well-formed: a length prefix followed by at least that many bytes. */
     public static boolean isValid(byte[] storedKey) {
         return storedKey.length >= PREFIX_BYTES && PREFIX_BYTES + lengthPrefix(storedKey) <= storedKey.length;
     }
 
-    /** True for a stored key that a new row may have: a longer hash key would lie behind the end of all scans. */
+    /** True if the key is valid for a new row. A longer hash key would sort after the upper bound of full scans. */
     public static boolean mayBeWritten(byte[] storedKey) {
         return isValid(storedKey) && lengthPrefix(storedKey) <= HASH_KEY_BYTES_MAX;
     }
@@ -59,10 +59,7 @@ public final class StoredKey {
         return Arrays.copyOfRange(storedKey, PREFIX_BYTES + hashKeyLength(storedKey), storedKey.length);
     }
 
-    /**
-     * The first key behind all keys that begin with those bytes, as an exclusive upper bound; empty if there is none
-     * because all bytes are {@code 0xff}.
-     */
+    /** Returns the exclusive upper bound of all keys with the given prefix; empty if there is none because all bytes are {@code 0xff}. */
     public static byte[] after(byte[] prefix) {
         int end = prefix.length;
         while (end > 0 && prefix[end - 1] == (byte) 0xff) {

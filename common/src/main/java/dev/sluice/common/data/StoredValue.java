@@ -7,10 +7,10 @@ import java.nio.ByteBuffer;
  * microseconds since 1970, shifted left by 8, with cluster id and a deleted flag below; 0 for loaded data), user data.
  */
 public final class StoredValue {
-    /** Bytes in front of the user data. */
+    /** The size of the header that precedes the user data. */
     public static final int HEADER_BYTES = 12;
 
-    /** Unix seconds at which the clock of expiry begins: 2016-01-01T00:00:00Z. */
+    /** The origin of expiry times, 2016-01-01T00:00:00Z, in Unix seconds. */
     public static final long EXPIRY_EPOCH_UNIX_SECONDS = 1_451_606_400L;
 
     /** Expiry of a row that never expires. */
@@ -18,12 +18,12 @@ public final class StoredValue {
 
     private StoredValue() {}
 
-    /** Puts the value together. */
+    /** Encodes a value. */
     public static byte[] of(int expireTsSeconds, long timetag, byte[] userData) {
         return ValueFormat.V1.of(expireTsSeconds, timetag, userData);
     }
 
-    /** Writes what is in front of the user data of a row that was loaded. */
+    /** Writes the header of a bulk-loaded row, whose timetag is 0. */
     public static void putHeader(byte[] target, int offset, int expireTsSeconds) {
         ByteBuffer.wrap(target, offset, HEADER_BYTES).putInt(expireTsSeconds).putLong(0);
     }
@@ -38,32 +38,31 @@ public final class StoredValue {
         return ValueFormat.V1.expireTsSeconds(storedValue);
     }
 
-    /** The timetag as written. */
     public static long timetag(byte[] storedValue) {
         return ValueFormat.V1.timetag(storedValue);
     }
 
-    /** What the user stored. */
+    /** Returns a copy of the value without its header. */
     public static byte[] userData(byte[] storedValue) {
         return ValueFormat.V1.userData(storedValue);
     }
 
-    /** The time of the clock of expiry. It does not wrap around: a clock that was reset to 1970 expires nothing. */
+    /** Converts wall time to seconds since 2016. The result is clamped, so a clock that was reset to 1970 expires nothing. */
     public static int expiryNow(long wallMs) {
         return (int) Math.max(0, Math.min(wallMs / 1000 - EXPIRY_EPOCH_UNIX_SECONDS, 0xffff_ffffL));
     }
 
-    /** True if a row with that expiry is no longer there. */
+    /** True if a row with that expiry time has expired. */
     public static boolean isExpired(int expireTsSeconds, int expiryNow) {
         return expireTsSeconds != NEVER && Integer.compareUnsigned(expireTsSeconds, expiryNow) <= 0;
     }
 
-    /** True for a stored value whose time is over; one that is too short to say is kept. */
+    /** True if the value has expired. A value that is too short to have a header never expires. */
     public static boolean hasExpired(byte[] storedValue, int expiryNow) {
         return isValid(storedValue) && isExpired(expireTsSeconds(storedValue), expiryNow);
     }
 
-    /** Timetag of a write made now by this cluster. */
+    /** Returns the timetag of a local write with the given timestamp. */
     public static long timetagOf(long timestampUs) {
         return timestampUs << 8;
     }

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * How the value of a row is stored: expiry and timetag in front of the user data, in one of the protocol's value versions. All
- * values of a table have the same; versions 0 and 1 cannot be told apart by their bytes.
+ * The versions of the value encoding, which puts a header with expiry and timetag before the user data. All values of a table use the same
+ * version; versions 0 and 1 cannot be distinguished by their bytes.
  */
 public enum ValueFormat {
     /** Expiry (u32, seconds since 2016, 0 = never), user data. */
@@ -26,12 +26,12 @@ public enum ValueFormat {
         this.headerBytes = headerBytes;
     }
 
-    /** Bytes in front of the user data. */
+    /** The size of the header that precedes the user data. */
     public int headerBytes() {
         return headerBytes;
     }
 
-    /** Puts a value together. Version 0 has no room for the timetag. */
+    /** Encodes a value. Version 0 omits the timetag. */
     public byte[] of(int expireTsSeconds, long timetag, byte[] userData) {
         ByteBuffer value = ByteBuffer.allocate(headerBytes + userData.length);
         if (this == V2) {
@@ -59,7 +59,7 @@ public enum ValueFormat {
         return hasTimetag() ? ByteBuffer.wrap(storedValue).getLong(headerBytes - TIMETAG_BYTES) : 0;
     }
 
-    /** What the user stored. */
+    /** Returns a copy of the value without its header. */
     public byte[] userData(byte[] storedValue) {
         return Arrays.copyOfRange(storedValue, headerBytes, storedValue.length);
     }

@@ -1,6 +1,4 @@
-/**
- * How keys and values look on the wire, in an engine and in an SST file, and which partition a key belongs to.
- */
+/** The encoding of keys and values, and the hash that maps keys to partitions. Start with {@link dev.sluice.common.data.StoredKey}. */
 @NullMarked
 package dev.sluice.common.data;
 

@@ -16,18 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fault points of one server. At a point that is set to halt, the process ends as by kill -9; at one that is set to hold,
- * work waits until it is released, and does nothing else wrong. Which of the two a point can do is up to the server.
+ * The fault injection points of one server. A point set to halt ends the process like kill -9. A point set to hold delays work until it is
+ * released, with no other effect. The server declares which actions each point supports.
  *
- * <p>An event loop must not block: it asks {@link #isHeld} each time, leaves the step undone, and asks again when {@link
- * #onRelease} tells it to. Nothing is held or halts unless the configuration allows fault points. Safe for use by any thread.
+ * <p>An event loop must not block, so it checks {@link #isHeld}, skips the step, and checks again when its {@link #onRelease} listener
+ * runs. No point can be set unless the configuration allows fault points. Thread-safe.
  */
 public final class FaultPoints {
     private static final Logger LOG = LoggerFactory.getLogger(FaultPoints.class);
     private static final String HOLD = "hold";
     private static final String HALT = "halt";
     private static final String RELEASE = "release";
-    /** As of a process that was killed by signal 9. */
+    /** The exit status of a process killed by SIGKILL. */
     private static final int HALTED = 137;
 
     /** What a point does when it is set. */
@@ -60,17 +60,17 @@ public final class FaultPoints {
     }
 
     /**
-     * The points of a server.
+     * Creates the fault points of a server.
      *
-     * @param halting names of those at which the process can be made to halt
-     * @param holding names of those at which work can be held; may be among the others too
-     * @param allowed if false, none can be set
+     * @param halting the points that support halt
+     * @param holding the points that support hold; may overlap with {@code halting}
+     * @param allowed if false, no point can be set
      */
     public static FaultPoints of(Collection<String> halting, Collection<String> holding, boolean allowed) {
         return of(halting, holding, allowed, name -> Runtime.getRuntime().halt(HALTED));
     }
 
-    /** As {@link #of(Collection, Collection, boolean)}, with what is told the name of the point where the process would halt. */
+    /** Like {@link #of(Collection, Collection, boolean)}, but calls {@code halt} with the point's name instead of ending the process. */
     public static FaultPoints of(
             Collection<String> halting, Collection<String> holding, boolean allowed, Consumer<String> halt) {
         return new FaultPoints(halting, holding, allowed, halt);
@@ -81,17 +81,17 @@ public final class FaultPoints {
         return of(List.of(), List.of(), false);
     }
 
-    /** False if none can be set. */
+    /** False if fault points are disabled. */
     public boolean isAllowed() {
         return allowed;
     }
 
-    /** True while the step behind that point is not to be taken. */
+    /** True while the step after this point must wait. */
     public boolean isHeld(String name) {
         return set.get(name) == Action.HOLD;
     }
 
-    /** The server's work has come to that point: the process ends here, as by kill -9, if that was asked for. */
+    /** Called when execution reaches the point. Halts the process if the point is set to halt. */
     public void reached(String name) {
         if (set.get(name) == Action.HALT) {
             LOG.warn("Fault point {}: the process halts", name);
@@ -99,30 +99,32 @@ public final class FaultPoints {
         }
     }
 
-    /** Ends the process when its work comes to that point. Throws as {@link #hold} does. */
+    /** Sets the point to halt the process. Throws like {@link #hold}. */
     public void halt(String name) {
         require(name, Action.HALT);
         Action before = set.put(name, Action.HALT);
         LOG.warn("Fault point {}: the process will halt here", name);
         if (before == Action.HOLD) {
-            listeners.forEach(Runnable::run); // what is held comes to the point again
+            listeners.forEach(Runnable::run); // held work reaches the point again
         }
     }
 
-    /** Tells when what was held goes on, released or to its halt; on the thread that said so. */
+    /** Adds a listener that runs when a point is released or changed from hold to halt, on the thread that made the change. */
     public void onRelease(Runnable listener) {
         listeners.add(listener);
     }
 
-    /** Holds what comes to that point. Throws {@link IllegalArgumentException} if there is none by that name, if that one
-     * cannot do it, or if they are not allowed. */
+    /**
+     * Sets the point to hold work. Throws {@link IllegalArgumentException} if the point is unknown, does not support the action, or fault
+     * points are disabled.
+     */
     public void hold(String name) {
         require(name, Action.HOLD);
         set.put(name, Action.HOLD);
         LOG.warn("Fault point {}: what comes here is held", name);
     }
 
-    /** Takes back what was set there, and lets go what is held. Throws as {@link #hold} does. */
+    /** Clears the point and resumes any held work. Throws if the point is unknown or fault points are disabled. */
     public void release(String name) {
         requireKnown(name);
         if (set.remove(name) != null) {
@@ -169,7 +171,7 @@ public final class FaultPoints {
         return words;
     }
 
-    /** Adds the command that lists, sets and releases them. */
+    /** Registers the remote command that lists, sets and releases fault points. */
     public void registerCommand(RemoteCommands commands, String command) {
         commands.register(
                 command,

@@ -1,7 +1,8 @@
 /**
- * Named places in a server's work at which it can be held or halted, so that a test or a drill can look, cancel or kill just there.
+ * Fault injection: named points at which a test or drill can hold a server's work or halt its process. Start with {@link
+ * dev.sluice.common.fault.FaultPoints}.
  *
- * <p>Knows no place of its own: whoever has a durable step declares its points beside it.
+ * <p>This package defines no points. Each component declares its own, next to its durable steps.
  */
 @NullMarked
 package dev.sluice.common.fault;

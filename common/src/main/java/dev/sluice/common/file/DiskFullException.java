@@ -2,7 +2,7 @@ package dev.sluice.common.file;
 
 import java.io.IOException;
 
-/** A disk has no room for what somebody wants to write. The message has the numbers; nothing was reserved. */
+/** A disk space reservation failed, and nothing was reserved. The message gives the sizes. */
 public final class DiskFullException extends IOException {
     DiskFullException(String message) {
         super(message);

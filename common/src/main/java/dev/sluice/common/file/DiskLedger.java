@@ -6,47 +6,47 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What of one disk is promised to somebody who has not written it yet, so that two who begin at the same time are not both
- * promised the last bytes. What was written is the file system's to know: a claim shrinks as it is.
+ * Tracks space reservations on one disk, so that concurrent writers cannot both count on the same free space. A claim shrinks as its bytes
+ * are written, because the file system then accounts for them.
  *
- * <p>A holder is the directory that the bytes go to; it has one claim at a time. Nothing here is durable: after a restart the
- * holders {@link #restore} what they had, before anybody reserves anew. Safe for use by several threads.
+ * <p>A holder is the destination directory, and has one claim at a time. Claims are not persisted: after a restart, holders must {@link
+ * #restore} theirs before any new reservation. Thread-safe.
  */
 public final class DiskLedger {
     private final String disk;
     private final FreeSpace free;
     private final Map<Path, Claim> claims = new TreeMap<>();
 
-    /** How much can still be written to the disk. */
+    /** Reports the free space of the disk. */
     @FunctionalInterface
     public interface FreeSpace {
         long usableBytes() throws IOException;
     }
 
-    /** @param disk its name in messages */
+    /** @param disk the disk's name in error messages */
     public DiskLedger(String disk, FreeSpace free) {
         this.disk = disk;
         this.free = free;
     }
 
-    /** Of the disk where a path lies, under the name of the path. */
+    /** Creates a ledger for the disk that contains the path, named after the path. */
     public static DiskLedger of(FileSystem files, Path path) {
         return new DiskLedger(path.toString(), () -> files.usableBytes(path));
     }
 
     /**
-     * Reserves so many bytes for the holder, in place of what it had. Throws {@link DiskFullException}, and the holder has
-     * nothing then, unless they are free beside what others have and what is to stay free.
+     * Replaces the holder's claim with a new one. Throws {@link DiskFullException}, leaving the holder without a claim, if the free space
+     * minus the other claims and {@code keepFreeBytes} is too small.
      *
-     * @param keepFreeBytes of the disk, whatever is reserved
+     * @param keepFreeBytes the space that must remain free on the disk
      */
     public synchronized Claim reserve(Path holder, long bytes, long keepFreeBytes) throws IOException {
         requireSize(bytes);
-        // Given up first: of two who were both promised too much before a restart, the one that asks last gets it then.
+        // Release first: if restored claims overcommit the disk, the holder that asks last can still succeed.
         claims.remove(holder);
         if (bytes > 0) {
-            // Asked under the lock: what is written and not taken off its claim yet counts twice for a moment, never
-            // not at all.
+            // Read under the lock: bytes that are written but still claimed may briefly count twice, but are never
+            // missed.
             long freeBytes = free.usableBytes();
             long reserved = reservedBytes();
             if (freeBytes - reserved - keepFreeBytes < bytes) {
@@ -60,18 +60,18 @@ public final class DiskLedger {
         return claim;
     }
 
-    /** What the holder had before a restart, whether there is room for it by now or not. */
+    /** Restores a claim from before a restart, without checking the free space. */
     public synchronized void restore(Path holder, long bytes) {
         requireSize(bytes);
         claims.put(holder, new Claim(holder, bytes));
     }
 
-    /** Gives back what every holder at or below that path has. */
+    /** Releases the claims of all holders at or below the path. */
     public synchronized void releaseBelow(Path path) {
         claims.keySet().removeIf(holder -> holder.startsWith(path));
     }
 
-    /** Promised and not written yet, by all holders. */
+    /** The total of reserved bytes that are not written yet. */
     public synchronized long reservedBytes() {
         return claims.values().stream().mapToLong(claim -> claim.unwritten).sum();
     }
@@ -82,7 +82,7 @@ public final class DiskLedger {
         }
     }
 
-    /** What a holder reserved. Once it was given back, or the holder reserved anew, what it says changes nothing. */
+    /** One holder's reservation. Its methods have no effect after it was released or replaced. */
     public final class Claim {
         private final Path holder;
         private long unwritten;
@@ -92,19 +92,19 @@ public final class DiskLedger {
             this.unwritten = bytes;
         }
 
-        /** So many bytes more are on the disk now. */
+        /** Reduces the claim by bytes that are now on disk. */
         public void written(long bytes) {
             synchronized (DiskLedger.this) {
                 unwritten = Math.max(0, unwritten - bytes);
             }
         }
 
-        /** So many bytes were deleted, and are to be written again. */
+        /** Increases the claim by bytes that were deleted and will be rewritten. */
         public void deleted(long bytes) {
             written(-bytes);
         }
 
-        /** Nothing more is to be written. */
+        /** Releases the rest of the claim. */
         public void release() {
             synchronized (DiskLedger.this) {
                 claims.remove(holder, this);

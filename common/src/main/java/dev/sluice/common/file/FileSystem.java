@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files of one machine, as far as durable state needs them.
+ * The file operations that durable state needs, abstracted so that tests can simulate crashes.
  *
- * <p>Content survives loss of power once {@link File#sync} returned; a name (made, renamed, linked, deleted) once {@link
- * #syncDirectory} of its directory returned.
+ * <p>File content survives a power loss once {@link File#sync} has returned. A create, rename, link or delete survives once {@link
+ * #syncDirectory} has returned for its directory.
  */
 public interface FileSystem {
-    /** Makes a file that must not exist, open for reading and writing. */
+    /** Creates a new file and opens it for reading and writing. Fails if it exists. */
     File create(Path path) throws IOException;
 
     /** Opens an existing file for reading and writing. */
@@ -33,33 +33,33 @@ public interface FileSystem {
 
     void createDirectories(Path directory) throws IOException;
 
-    /** Renames a file or directory, replacing a file of the new name, atomically. */
+    /** Atomically renames a file or directory, replacing any existing file. */
     void rename(Path from, Path to) throws IOException;
 
-    /** Gives a file a second name on the same file system. */
+    /** Creates a hard link. */
     void link(Path existing, Path link) throws IOException;
 
-    /** How many names a file has on its file system: 1 if nobody has linked it. */
+    /** Returns the file's hard link count. */
     int linkCount(Path path) throws IOException;
 
-    /** Deletes a file, or an empty directory; nothing happens if it is not there. */
+    /** Deletes a file or an empty directory, if it exists. */
     void delete(Path path) throws IOException;
 
-    /** Deletes a file or a directory with all below it; nothing happens if it is not there. Links are not followed. */
+    /** Recursively deletes a file or directory, if it exists. Symbolic links are not followed. */
     void deleteTree(Path path) throws IOException;
 
     void syncDirectory(Path directory) throws IOException;
 
-    /** Bytes that can still be written where this path lies, which must exist. */
+    /** Returns the free space of the disk that contains the path, which must exist. */
     long usableBytes(Path path) throws IOException;
 
-    /** Size in bytes of the disk where this path lies, which must exist. */
+    /** Returns the capacity of the disk that contains the path, which must exist. */
     long totalBytes(Path path) throws IOException;
 
-    /** True if both names are of the same file. */
+    /** True if both paths refer to the same file. */
     boolean isSameFile(Path one, Path other) throws IOException;
 
-    /** An open file. Safe for use by several threads at different positions. */
+    /** An open file. Threads may access different positions concurrently. */
     interface File extends AutoCloseable {
         /** Writes all that remains in the buffer at the position. */
         void write(ByteBuffer source, long position) throws IOException;
@@ -71,7 +71,7 @@ public interface FileSystem {
 
         void truncate(long size) throws IOException;
 
-        /** Returns once the content is on the disk. */
+        /** Flushes the content to disk (fsync). */
         void sync() throws IOException;
 
         @Override

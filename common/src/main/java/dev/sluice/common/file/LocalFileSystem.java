@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The files of this machine. */
+/** The real file system, accessed through NIO. */
 public final class LocalFileSystem implements FileSystem {
     @Override
     public File create(Path path) throws IOException {
@@ -135,14 +135,13 @@ public final class LocalFileSystem implements FileSystem {
 
     @Override
     public long usableBytes(Path path) throws IOException {
-        totalBytes(path); // tells a full file system from one that cannot be asked
+        totalBytes(path); // throws if it cannot be queried, so that 0 below means full
         return path.toFile().getUsableSpace();
     }
 
     @Override
     public long totalBytes(Path path) throws IOException {
-        // Not by FileStore, which looks for the mount point in the system's table: in a chroot or a container it may
-        // not be there.
+        // Avoids FileStore, which needs the mount point in the mount table; a chroot or container may lack it.
         long bytes = path.toFile().getTotalSpace();
         if (bytes == 0 && !Files.exists(path)) {
             throw new NoSuchFileException(path.toString());
@@ -158,7 +157,7 @@ public final class LocalFileSystem implements FileSystem {
         return Files.isSameFile(one, other);
     }
 
-    /** A channel that is used by position only. */
+    /** Uses only positional reads and writes. */
     private record LocalFile(FileChannel channel) implements File {
         @Override
         public void write(ByteBuffer source, long position) throws IOException {

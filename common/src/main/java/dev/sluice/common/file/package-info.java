@@ -1,6 +1,4 @@
-/**
- * Files as something that is given, with a twin that forgets what was not fsynced.
- */
+/** A replaceable file system interface and disk space reservations. Start with {@link dev.sluice.common.file.FileSystem}. */
 @NullMarked
 package dev.sluice.common.file;
 

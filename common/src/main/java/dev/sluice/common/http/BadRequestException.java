@@ -1,6 +1,6 @@
 package dev.sluice.common.http;
 
-/** The request is at fault; the message says to its sender how. */
+/** An invalid HTTP request. The message is returned to the client with status 400. */
 public final class BadRequestException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -10,7 +10,7 @@ import dev.sluice.common.rpc.Formats;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What every server answers over HTTP: its version, its options, its meters. */
+/** The HTTP routes that every server has: version, options and metrics. */
 public final class CommonRoutes {
     private static final String MUTABLE = "flag_tag::FT_MUTABLE";
 
@@ -20,7 +20,6 @@ public final class CommonRoutes {
         this.settings = settings;
     }
 
-    /** Adds them. */
     public static void register(
             HttpRoutes routes, ServerInfo info, Settings settings, Metrics metrics, EntityRoute entities) {
         CommonRoutes common = new CommonRoutes(settings);
@@ -87,7 +86,7 @@ public final class CommonRoutes {
         return fields;
     }
 
-    /** As Pegasus calls them. */
+    /** Returns Pegasus' name for the type. */
     private static String flagType(ValueType type) {
         return switch (type) {
             case INTEGER -> "FV_INT32";

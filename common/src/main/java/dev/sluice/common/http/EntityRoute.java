@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** {@code /metrics} for Pegasus' tools: JSON, of what the request asks for. */
+/** Serves {@code /metrics} in the filtered JSON format that Pegasus' tools expect. */
 public final class EntityRoute {
     private static final String FIELDS = "with_metric_fields";
     private static final String TYPES = "types";
@@ -29,9 +29,9 @@ public final class EntityRoute {
     private final Clock clock;
 
     /**
-     * Who answers.
+     * Identifies the responding server.
      *
-     * @param cluster asked for with each answer
+     * @param cluster supplies the cluster name for each response
      * @param role {@code meta} or {@code replica}
      */
     public record Server(Supplier<String> cluster, String role, HostPort address) {}
@@ -42,7 +42,7 @@ public final class EntityRoute {
         this.clock = clock;
     }
 
-    /** What a request wants; an empty list is all. */
+    /** The filters of a request. An empty list matches everything. */
     private record Wanted(
             List<String> fields, List<String> types, List<String> ids, List<String> attributes, List<String> metrics) {
         static Wanted of(Map<String, String> parameters) {
@@ -75,7 +75,7 @@ public final class EntityRoute {
             return text.isEmpty() ? List.of() : List.of(text.split(",", -1));
         }
 
-        /** Of the attributes one is enough. */
+        /** True if the entity passes the filters. One matching attribute is enough. */
         boolean has(Entity entity) {
             boolean hasAttribute = attributes.isEmpty();
             for (int i = 0; i < attributes.size(); i += 2) {
@@ -89,7 +89,7 @@ public final class EntityRoute {
         }
     }
 
-    /** True for a request of those tools; others get what Prometheus reads. */
+    /** True if the query has a Pegasus parameter. Other queries get the Prometheus format. */
     boolean isMeant(HttpQuery query) {
         return query.parameters().keySet().stream().anyMatch(PARAMETERS::contains);
     }
@@ -145,7 +145,7 @@ public final class EntityRoute {
         return fields;
     }
 
-    /** Whole numbers as such: some tools read no others where Pegasus counts. */
+    /** Prints whole numbers as integers, because some tools cannot parse a decimal where Pegasus has an integer. */
     private static Number number(double value) {
         if (!Double.isFinite(value)) {
             return 0;

@@ -4,11 +4,9 @@ import dev.sluice.common.command.JsonText;
 import java.util.Map;
 
 /**
- * What a request is answered.
+ * An HTTP response.
  *
- * @param status of HTTP
- * @param contentType of the body
- * @param headers beside those that every answer has
+ * @param headers headers in addition to the standard ones
  */
 public record HttpAnswer(int status, String contentType, String body, Map<String, String> headers) {
     private static final String TEXT = "text/plain; charset=utf-8";
@@ -21,12 +19,12 @@ public record HttpAnswer(int status, String contentType, String body, Map<String
         return new HttpAnswer(200, TEXT, body, Map.of());
     }
 
-    /** JSON on one line; the protocol calls it plain text. */
+    /** Single-line JSON, sent as {@code text/plain} for compatibility with Pegasus. */
     public static HttpAnswer json(Object value) {
         return text(JsonText.compact(value) + "\n");
     }
 
-    /** Text of another type. */
+    /** A 200 response with the given content type. */
     public static HttpAnswer of(String contentType, String body) {
         return new HttpAnswer(200, contentType, body, Map.of());
     }
@@ -39,7 +37,7 @@ public record HttpAnswer(int status, String contentType, String body, Map<String
         return new HttpAnswer(404, TEXT, reason, Map.of());
     }
 
-    /** Nothing is changed for a page of somebody else. */
+    /** The 403 response to a possible cross-site request forgery. */
     static HttpAnswer ofForeignPage() {
         return new HttpAnswer(
                 403,
@@ -48,12 +46,12 @@ public record HttpAnswer(int status, String contentType, String body, Map<String
                 Map.of());
     }
 
-    /** The server is at fault, or has too much to do. */
+    /** An error response with the given status. */
     public static HttpAnswer failure(int status, String reason) {
         return new HttpAnswer(status, TEXT, reason, Map.of());
     }
 
-    /** Another server answers this. */
+    /** A temporary redirect (307). */
     public static HttpAnswer redirect(String location) {
         return new HttpAnswer(307, TEXT, "", Map.of("Location", location));
     }

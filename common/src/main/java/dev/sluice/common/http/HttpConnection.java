@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One connection: takes a request, has it answered, and only then takes the next. Lives on the thread of its channel. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** Serves the requests of one HTTP connection, one at a time. Confined to the channel's thread. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
@@ -47,18 +47,18 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private final boolean tooMany;
     private final BiPredicate<Channel, HttpQuery> admits;
     private @Nullable ScheduledFuture<?> deadline;
-    /** Requests that came while another was answered. */
+    /** Pipelined requests that wait for the current response. */
     private final Deque<Asked> waiting = new ArrayDeque<>();
 
     private boolean arriving;
     private boolean answering;
 
     /**
-     * One request.
+     * A parsed or rejected request.
      *
-     * @param query null if it is none
-     * @param refusal why it is none
-     * @param keep the connection goes on behind the answer
+     * @param query null if the request was rejected
+     * @param refusal the error response if the request was rejected
+     * @param keep whether to keep the connection alive after the response
      */
     private record Asked(
             @Nullable HttpQuery query, @Nullable HttpAnswer refusal, boolean keep) {
@@ -67,7 +67,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    /** @param admits says whether who is at the other end may ask that */
+    /** @param admits decides whether the client is authorized for a query */
     HttpConnection(
             HttpRoutes routes,
             Executor executor,
@@ -83,7 +83,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         this.tooMany = tooMany;
     }
 
-    /** Sees bytes before they are a request, so that one that trickles in is noticed. Stands first in the pipeline. */
+    /** Returns a handler that starts the request timeout at the first byte, to catch slow senders. It must precede the HTTP codec. */
     ChannelHandler clock() {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -116,7 +116,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    /** What was asked, or why it is no question. */
+    /** Parses the request, or rejects it with an error response. */
     private Asked read(FullHttpRequest request) {
         boolean keep = HttpUtil.isKeepAlive(request);
         if (tooMany) {

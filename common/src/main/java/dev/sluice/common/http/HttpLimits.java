@@ -1,14 +1,14 @@
 package dev.sluice.common.http;
 
 /**
- * How much HTTP may ask of a server.
+ * The resource limits of a server's HTTP service.
  *
- * @param lineBytesMax longest request line
- * @param headerBytesMax all headers of a request together
- * @param bodyBytesMax longest body of a request
- * @param connectionsMax connections at once; one more is told so and closed
- * @param requestMs so long may a request take to arrive, an answer to be made, and an answer to be taken
- * @param idleMs so long may a connection be silent between two requests
+ * @param lineBytesMax the maximum size of the request line
+ * @param headerBytesMax the maximum total size of the request headers
+ * @param bodyBytesMax the maximum size of the request body
+ * @param connectionsMax the maximum number of connections; further ones get a 503 and are closed
+ * @param requestMs the timeout for receiving a request, and separately for producing and sending its response
+ * @param idleMs the idle timeout between requests
  */
 public record HttpLimits(
         int lineBytesMax, int headerBytesMax, int bodyBytesMax, int connectionsMax, long requestMs, long idleMs) {

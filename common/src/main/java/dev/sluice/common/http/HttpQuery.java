@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One request.
+ * A parsed HTTP request.
  *
- * @param post with a body; else it asks only
- * @param path {@code /meta/app}: without empty segments, decoded
- * @param parameters behind the {@code ?}, decoded; one without {@code =} is a flag, and its value empty
- * @param target path and parameters as they were sent
+ * @param post true for POST, false for GET
+ * @param path the decoded path without empty segments, such as {@code /meta/app}
+ * @param parameters the decoded query parameters; one without {@code =} is a flag and has an empty value
+ * @param target the raw path and query string
  * @param body empty if there is none
- * @param headers by name in lower case; the first of those that stand there twice
+ * @param headers keyed by lower-case name; the first value of a repeated header
  */
 public record HttpQuery(
         boolean post,
@@ -28,12 +28,12 @@ public record HttpQuery(
         String target,
         String body,
         Map<String, String> headers) {
-    /** The header in which proxies say so. */
+    /** The header in which a proxy reports the original scheme. */
     static final String SCHEME = "x-forwarded-proto";
 
     private static final int PARAMETERS_MAX = 100;
     private static final Pattern PORT = Pattern.compile(":\\d+$");
-    /** Names need a lookup, which others may answer as they like; these do not. */
+    /** Matches hosts that need no DNS lookup, and so cannot be used for DNS rebinding. */
     private static final Pattern ADDRESS = Pattern.compile("localhost|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]");
 
     public HttpQuery {
@@ -41,12 +41,12 @@ public record HttpQuery(
         headers = Map.copyOf(headers);
     }
 
-    /** The same without headers. */
+    /** Parses a request without headers. */
     static HttpQuery parse(boolean post, String target, String body) {
         return parse(post, target, body, Map.of());
     }
 
-    /** Reads what stands in a request line. Throws {@link BadRequestException} for what is none. */
+    /** Parses the request target. Throws {@link BadRequestException} if it is malformed. */
     static HttpQuery parse(boolean post, String target, String body, Map<String, String> headers) {
         if (!target.startsWith("/")) {
             throw new BadRequestException("failed to parse request: the target '" + target + "' does not begin with /");
@@ -60,7 +60,7 @@ public record HttpQuery(
         return new HttpQuery(post, path, parameters, target, body, headers);
     }
 
-    /** A parameter that must be there. */
+    /** Returns a required parameter. Throws {@link BadRequestException} if it is missing or empty. */
     public String require(String name) {
         String value = parameters.getOrDefault(name, "");
         if (value.isEmpty()) {
@@ -69,32 +69,32 @@ public record HttpQuery(
         return value;
     }
 
-    /** Empty if the request does not have it. */
+    /** Returns the header's value, or an empty string. */
     public String header(String lowerCaseName) {
         return headers.getOrDefault(lowerCaseName, "");
     }
 
-    /** How it came, to this server or to a proxy before it: http or https. */
+    /** Returns the scheme that the client used to reach this server or its proxy: http or https. */
     public String scheme() {
         return header(SCHEME).equals("https") ? "https" : "http";
     }
 
-    /** The host under which this server was asked, in lower case. */
+    /** Returns the Host header in lower case, without the port. */
     public String host() {
         return PORT.matcher(header("host").toLowerCase(Locale.ROOT)).replaceFirst("");
     }
 
-    /** True if it was asked by address or under one of those names: a name of somebody else may lead anywhere, here too. */
+    /** True if the host is an IP address, localhost or one of the given names. Any other name could be a DNS rebinding attack. */
     public boolean isUnder(Set<String> names) {
         String host = host();
         return ADDRESS.matcher(host).matches() || names.contains(host);
     }
 
     /**
-     * True if a page of somebody else may have made a browser send this: who sits in front of it knows nothing of it. Browsers tell where
-     * a request comes from, but for pictures and links of pages without TLS, which could be anybody's. Tools tell nothing.
+     * True if this may be a cross-site request forgery. Browsers send origin headers, except for images and links on plain HTTP pages, so a
+     * browser request without them is suspect. Command-line tools send none.
      *
-     * @param names under which the cluster's own pages are opened
+     * @param names the host names of the cluster's own web pages
      */
     boolean mayBeOfForeignPage(Set<String> names) {
         boolean isOfBrowser = header("user-agent").startsWith("Mozilla/");
@@ -108,7 +108,7 @@ public record HttpQuery(
         return !isOwn || (isOfBrowser && !site.equals("none") && !isUnder(names));
     }
 
-    /** True for a flag that is there, and is not {@code false}. */
+    /** True if the flag is present and is not {@code false}. */
     public boolean has(String flag) {
         String value = parameters.get(flag);
         return value != null && !value.equalsIgnoreCase("false");

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a server answers over HTTP, by path; filled before it starts. {@code /} lists all of it. */
+/** A server's HTTP routes by path. All are registered before the server starts. {@code /} lists them. */
 public final class HttpRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(HttpRoutes.class);
 
@@ -20,24 +20,24 @@ public final class HttpRoutes {
     private Supplier<Set<String>> pageNames = Set::of;
 
     /**
-     * Answers one request, on a thread that may wait as long as a caller does. What it throws as
-     * {@link BadRequestException}, now or through the future, is told to the caller.
+     * Handles a request on a thread that may block up to the request timeout. A {@link BadRequestException}, thrown or in the future,
+     * becomes a 400 response.
      */
     @FunctionalInterface
     public interface Handler {
         CompletionStage<HttpAnswer> answer(HttpQuery query);
     }
 
-    /** Answers one request at once. */
+    /** Handles a request synchronously. */
     @FunctionalInterface
     public interface DirectHandler {
         HttpAnswer answer(HttpQuery query);
     }
 
     /**
-     * What is at a path.
+     * The handler for one path.
      *
-     * @param right that who asks needs
+     * @param right the right that the client needs
      */
     private record Route(boolean post, Right right, String help, Handler handler) {}
 
@@ -46,9 +46,9 @@ public final class HttpRoutes {
     }
 
     /**
-     * Browsers that ask for {@code /} are sent there.
+     * Sets the web page to which browsers are redirected from {@code /}.
      *
-     * @param names of hosts, in lower case, under which it may be opened
+     * @param names the lower-case host names under which the page may be opened
      */
     public HttpRoutes page(String path, Supplier<Set<String>> names) {
         page = path;
@@ -60,7 +60,7 @@ public final class HttpRoutes {
         return !page.isEmpty() && query.header("accept").contains("text/html");
     }
 
-    /** Answers {@code GET} of that path. */
+    /** Registers a read-only {@code GET} route. */
     public HttpRoutes get(String path, String help, DirectHandler handler) {
         return add(
                 path,
@@ -68,7 +68,7 @@ public final class HttpRoutes {
                         false, Right.OBSERVE, help, query -> CompletableFuture.completedFuture(handler.answer(query))));
     }
 
-    /** The same for something that changes this server. */
+    /** Registers a {@code GET} route that modifies the server and requires the ADMINISTER right. */
     public HttpRoutes change(String path, String help, DirectHandler handler) {
         return add(
                 path,
@@ -79,23 +79,23 @@ public final class HttpRoutes {
                         query -> CompletableFuture.completedFuture(handler.answer(query))));
     }
 
-    /** The right that the answer to a query needs. */
+    /** Returns the right that the query requires. */
     Right rightFor(HttpQuery query) {
         Route route = routes.get(query.path());
         return route == null ? Right.OBSERVE : route.right;
     }
 
-    /** Answers {@code GET} of that path, later. */
+    /** Registers an asynchronous read-only {@code GET} route. */
     public HttpRoutes getLater(String path, String help, Handler handler) {
         return add(path, new Route(false, Right.OBSERVE, help, handler));
     }
 
-    /** Answers {@code POST} to that path, later. */
+    /** Registers an asynchronous {@code POST} route, which requires the OPERATE right. */
     public HttpRoutes postLater(String path, String help, Handler handler) {
         return add(path, new Route(true, Right.OPERATE, help, handler));
     }
 
-    /** Never fails, and never ends with an exception. */
+    /** Dispatches a query. Failures become error responses, so the stage always completes normally. */
     CompletionStage<HttpAnswer> answer(HttpQuery query) {
         Route route = routes.get(query.path());
         if (route == null) {

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/** Speaks HTTP on connections that it is given, and answers from a table of routes. */
+/** Serves HTTP from a route table on the connections that are handed to it. */
 public final class HttpService implements Consumer<ChannelPipeline> {
     private static final int CHUNK_BYTES_MAX = 8 << 10;
 
@@ -27,20 +27,17 @@ public final class HttpService implements Consumer<ChannelPipeline> {
     private final MemoryBudget answers;
     private final AtomicInteger connections = new AtomicInteger();
 
-    /**
-     * @param executor runs the handlers of routes; one that throws {@code RejectedExecutionException} has too much to do,
-     *     and the caller is told so
-     */
+    /** @param executor runs the route handlers; if it rejects a task, the client gets a 503 */
     public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits) {
         this(routes, executor, limits, AccessRules.OFF, new Denials());
     }
 
-    /** The same for those whom the rules let. */
+    /** Creates a service that enforces the given access rules. */
     public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits, AccessRules rules, Denials denials) {
         this(routes, executor, limits, rules, denials, MemoryBudget.ofHeap(8));
     }
 
-    /** @param answers bounds the bodies that are not sent yet */
+    /** @param answers bounds the memory of response bodies that are not sent yet */
     HttpService(
             HttpRoutes routes,
             Executor executor,
@@ -56,7 +53,7 @@ public final class HttpService implements Consumer<ChannelPipeline> {
         this.limits = limits;
     }
 
-    /** Takes over a connection of which nothing was read yet. */
+    /** Takes over a connection from which no bytes have been consumed yet. */
     @Override
     public void accept(ChannelPipeline pipeline) {
         boolean tooMany = connections.incrementAndGet() > limits.connectionsMax();

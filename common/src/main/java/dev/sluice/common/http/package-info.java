@@ -1,9 +1,8 @@
 /**
- * HTTP on the port of the RPCs: for people, browsers, scrapers and tools, not for data.
+ * HTTP on the RPC port, for operators, browsers, metric scrapers and tools. Start with {@link dev.sluice.common.http.HttpRoutes}.
  *
- * <p>A connection that begins with {@code GET} or {@code POST} is handed here. Requests are small, few, and answered one after
- * another; whatever a connection sends harms that connection only. What is answered is a table of routes that a server fills
- * before it starts.
+ * <p>A connection that starts with {@code GET} or {@code POST} is handed to this package. Its requests are size-limited and served one at a
+ * time, and bad input affects only that connection. Rows are not served over HTTP.
  */
 @NullMarked
 package dev.sluice.common.http;

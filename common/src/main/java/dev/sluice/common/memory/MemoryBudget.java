@@ -45,7 +45,7 @@ public final class MemoryBudget {
         return used.get();
     }
 
-    /** The largest reservation that can succeed while small ones come and go. */
+    /** The largest reservation that can still succeed under a steady load of small ones. */
     public long reservationMax() {
         return limit - limit / 4;
     }
@@ -131,7 +131,7 @@ public final class MemoryBudget {
         used.addAndGet(bytes);
     }
 
-    /** Returns the bytes, and grants every waiting reservation that fits now, oldest first. */
+    /** Releases the bytes, and grants every waiting reservation that now fits, oldest first. */
     public void release(long bytes) {
         used.addAndGet(-bytes);
         if (hasWaiters) {

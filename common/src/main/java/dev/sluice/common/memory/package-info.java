@@ -1,4 +1,4 @@
-/** Memory budgets that bound what concurrent requests and reads may hold. Internal. */
+/** Memory budgets that bound what concurrent requests and reads may hold. See {@link dev.sluice.common.memory.MemoryBudget}. */
 @NullMarked
 package dev.sluice.common.memory;
 

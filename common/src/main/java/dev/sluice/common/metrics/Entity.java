@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What has figures of its own, as Pegasus' tools see a server: the server itself, a replica, a disk.
+ * A metric entity in Pegasus' model: the server, a replica or a disk, with its metrics.
  *
- * @param type {@code server}, {@code replica}, {@code disk}
- * @param id {@code replica@2.0}
- * @param attributes by which tools choose
+ * @param type {@code server}, {@code replica} or {@code disk}
+ * @param id for example {@code replica@2.0}
+ * @param attributes the labels by which tools filter entities
  */
 public record Entity(String type, String id, Map<String, String> attributes, List<Figure> figures) {
     public Entity {
@@ -17,11 +17,11 @@ public record Entity(String type, String id, Map<String, String> attributes, Lis
     }
 
     /**
-     * One of its figures.
+     * One metric of an entity.
      *
-     * @param name as Pegasus has it
-     * @param grows only; {@code value} counts from the start of the server then
-     * @param unit such as {@code bytes}
+     * @param name the name in Pegasus
+     * @param grows true for a counter, which counts from server start; false for a gauge
+     * @param unit for example {@code bytes}
      */
     public record Figure(String name, double value, boolean grows, String unit, String doc) {}
 }

@@ -3,11 +3,11 @@ package dev.sluice.common.metrics;
 import java.util.List;
 import java.util.Map;
 
-/** What a server can tell of its parts. Asked when somebody looks, on a thread that may wait for a second. */
+/** Supplies the metrics of a server's replicas and disks. Called on demand, on a thread that may block for a second. */
 public interface EntitySource {
-    /** As Pegasus' newer tools ask for it. */
+    /** Returns the metrics in the entity model of Pegasus' newer tools. */
     List<Entity> entities();
 
-    /** The same for its older tools, by the names that they know. Rates are per second, over the last seconds. */
+    /** Returns the metrics under the perf counter names of Pegasus' older tools. Rates are per second, over the last few seconds. */
     Map<String, Double> counters();
 }

@@ -2,7 +2,7 @@ package dev.sluice.common.metrics;
 
 import java.util.concurrent.TimeUnit;
 
-/** Takes how long something took, from any thread. */
+/** Records durations. Thread-safe. */
 @FunctionalInterface
 public interface LatencyMeter {
     void record(long amount, TimeUnit unit);

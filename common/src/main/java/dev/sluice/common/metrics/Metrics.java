@@ -28,14 +28,14 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
 /**
- * The meters of one server. Names are Pegasus' where it has the meter: words with underscores. Safe for use by several threads;
- * counting takes no lock.
+ * The metrics registry of one server. Names are in snake case and match Pegasus where it has the same metric. Thread-safe; counting is
+ * lock-free.
  */
 public final class Metrics implements AutoCloseable {
-    /** What Prometheus calls the format of {@link #scrape}. */
+    /** The content type of the Prometheus text format that {@link #scrape} returns. */
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    /** Bounds of the buckets of latencies. Few, since each is a series for every task code that was called. */
+    /** The latency histogram buckets. There are few, because each adds a time series per task code in use. */
     private static final Duration[] LATENCY_BOUNDS = {
         Duration.ofNanos(100_000),
         Duration.ofNanos(500_000),
@@ -52,7 +52,7 @@ public final class Metrics implements AutoCloseable {
     private static final String SERVER = "server";
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    /** The registry itself holds what it asks for counts only weakly. */
+    /** Keeps counter suppliers reachable, because the registry references them only weakly. */
     private final Queue<DoubleSupplier> retained = new ConcurrentLinkedQueue<>();
 
     private final Queue<EntitySource> sources = new ConcurrentLinkedQueue<>();
@@ -60,14 +60,13 @@ public final class Metrics implements AutoCloseable {
     private final Queue<Runnable> refreshes = new ConcurrentLinkedQueue<>();
 
     /**
-     * One number, as it is now.
+     * The current value of one time series.
      *
-     * @param name without suffixes of Prometheus
-     * @param labels by name
+     * @param name the metric name, without Prometheus' suffixes
      */
     public record Value(String name, Map<String, String> labels, double value) {}
 
-    /** A server without meters of its own yet, but with those of the process. */
+    /** Creates a registry that contains only the JVM and process metrics. */
     public Metrics() {
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
@@ -76,9 +75,9 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * A number that only grows, from 0 at the start of the server.
+     * Registers a counter that starts at 0.
      *
-     * @param labels names and values in turn
+     * @param labels alternating names and values
      */
     public LongAdder counter(String name, String doc, String... labels) {
         LongAdder count = new LongAdder();
@@ -86,7 +85,7 @@ public final class Metrics implements AutoCloseable {
         return count;
     }
 
-    /** A number that only grows, and that somebody else counts. Asked when somebody looks; must not block. */
+    /** Registers a counter that is maintained elsewhere. The supplier is called on each scrape and must not block. */
     public void counter(String name, String doc, DoubleSupplier count, String... labels) {
         retained.add(count);
         FunctionCounter.builder(name, count, DoubleSupplier::getAsDouble)
@@ -95,7 +94,7 @@ public final class Metrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /** A number that goes up and down. Asked when somebody looks; must not block. */
+    /** Registers a gauge. The supplier is called on each scrape and must not block. */
     public void gauge(String name, String doc, DoubleSupplier value, String... labels) {
         Gauge.builder(name, value, DoubleSupplier::getAsDouble)
                 .description(doc)
@@ -123,7 +122,7 @@ public final class Metrics implements AutoCloseable {
         });
     }
 
-    /** How long something takes, with the counts of a few buckets. */
+    /** Registers a latency histogram. */
     public LatencyMeter latency(String name, String doc, String... labels) {
         Timer timer = Timer.builder(name)
                 .description(doc)
@@ -133,18 +132,18 @@ public final class Metrics implements AutoCloseable {
         return timer::record;
     }
 
-    /** The meter of a task code, for a server's table of handlers. */
+    /** Returns the latency and error metrics of one task code. */
     public RpcMeter ofTaskCode(String taskCode) {
         return new RpcMetrics(this, taskCode);
     }
 
-    /** All meters, as Prometheus reads them. */
+    /** Returns all metrics in the Prometheus text format. */
     public synchronized String scrape() {
         refreshes.forEach(Runnable::run);
         return registry.scrape();
     }
 
-    /** All numbers: of a latency its count, total and maximum in seconds. */
+    /** Returns all current values. A latency yields its count, and its total and maximum in seconds. */
     public synchronized List<Value> values() {
         refreshes.forEach(Runnable::run);
         List<Value> values = new ArrayList<>();
@@ -161,12 +160,12 @@ public final class Metrics implements AutoCloseable {
         return values;
     }
 
-    /** Has it asked for what the meters of the server do not say: its replicas and disks. */
+    /** Adds a source of per-replica and per-disk metrics. */
     public void describeWith(EntitySource source) {
         sources.add(source);
     }
 
-    /** The server itself, with those of its meters that have no labels, and its parts. */
+    /** Returns the server entity, which has the unlabelled metrics, followed by the entities of all sources. */
     public List<Entity> entities() {
         List<Entity.Figure> ofServer = new ArrayList<>();
         ofServer.add(new Entity.Figure(
@@ -193,7 +192,7 @@ public final class Metrics implements AutoCloseable {
         return all;
     }
 
-    /** What the parts of the server say to Pegasus' older tools, by name. */
+    /** Returns the perf counters of all sources by name, for Pegasus' older tools. */
     public Map<String, Double> counters() {
         Map<String, Double> counters = new TreeMap<>();
         sources.forEach(source -> counters.putAll(source.counters()));

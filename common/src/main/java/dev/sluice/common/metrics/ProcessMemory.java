@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What this process takes of the machine's memory. */
+/** Reads the memory usage of this process. */
 public final class ProcessMemory {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String RESIDENT = "VmRSS:";
 
     private ProcessMemory() {}
 
-    /** In MiB; 0 where the system does not tell as Linux does. */
+    /** Returns the resident set size in MiB; 0 if {@code /proc} does not provide it. */
     public static long residentMb() {
         if (!Files.isReadable(STATUS)) {
             return 0;

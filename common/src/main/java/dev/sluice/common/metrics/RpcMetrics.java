@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Counts and measures the answers to one task code. Its meters appear with the first answer, so that codes nobody sends cost nothing. */
+/** The latency and error metrics of one task code. They are registered on the first reply, so unused task codes cost nothing. */
 final class RpcMetrics implements RpcMeter {
     private final Metrics metrics;
     private final String taskCode;

@@ -1,6 +1,6 @@
 /**
- * What a server counts and measures. One {@link Metrics} belongs to one server; nothing is static, so that several servers in one
- * process do not mix. Micrometer keeps the meters and writes them as Prometheus reads them.
+ * Server metrics, stored in Micrometer and exported in the Prometheus format. Start with {@link Metrics}. Each server has its own instance
+ * and nothing is static, so several servers can share a process.
  */
 @NullMarked
 package dev.sluice.common.metrics;

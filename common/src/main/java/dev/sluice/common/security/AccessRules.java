@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who may do what. Names are those of certificates; who has shown none has the name "".
+ * The cluster-wide authorization rules. Names come from certificates or Kerberos; an unauthenticated client has the name "".
  *
- * @param on false: everybody may do everything
- * @param servers may do everything, and speak as servers
- * @param administrators may do everything else
+ * @param on whether access control is enabled; if false, everything is allowed
+ * @param servers have all rights, including {@link Right#SERVE}
+ * @param administrators have all other rights
  * @param operators have {@link Right#OPERATE} for all apps
  * @param observers have {@link Right#OBSERVE}
- * @param nameRequired those without a name may do nothing
- * @param strangersMax connections at a time from those without a name
+ * @param nameRequired whether unauthenticated clients are denied everything
+ * @param strangersMax the maximum number of unauthenticated connections
  */
 public record AccessRules(
         boolean on,
@@ -27,14 +27,14 @@ public record AccessRules(
         Set<String> observers,
         boolean nameRequired,
         int strangersMax) {
-    /** Everybody may do everything. */
+    /** Allows everything. */
     public static final AccessRules OFF =
             new AccessRules(false, Set.of(), Set.of(), Set.of(), Set.of(), false, Integer.MAX_VALUE);
 
-    /** In a list it stands for everybody, also those without a name. */
+    /** The wildcard that matches every client, including unauthenticated ones. */
     static final String EVERYBODY = "*";
 
-    /** As the options of {@link SecurityOptions} say. */
+    /** Reads the rules from the {@link SecurityOptions}. */
     public static AccessRules of(Config config, TlsPort tls) {
         if (!config.get(SecurityOptions.ACCESS_CONTROL)) {
             for (Option<Boolean> needsIt : List.of(SecurityOptions.NAME_REQUIRED, SecurityOptions.KERBEROS)) {
@@ -67,20 +67,20 @@ public record AccessRules(
                 config.get(SecurityOptions.STRANGERS_MAX));
     }
 
-    /** True for the name of a server; whoever comes, while this is off. */
+    /** True if the name may act as a server; always true if access control is off. */
     public boolean isServer(String name) {
         return !on || has(servers, name);
     }
 
-    /** True if the list of servers has just that name. */
+    /** True if the server list contains exactly this name, ignoring the wildcard. */
     public boolean isNameOfServer(String name) {
         return servers.contains(name);
     }
 
     /**
-     * True if somebody of that name has the right.
+     * True if the named client has the right.
      *
-     * @param envs of the app that the call is about; none if it is about no app, or one that is not there
+     * @param envs the envs of the request's app; empty if the request has no app or the app is unknown
      */
     public boolean allows(String name, Right right, Map<String, String> envs) {
         if (!on || has(servers, name)) {

@@ -7,21 +7,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Whom the envs of an app let do what with it. While none of them is about its rows, everybody may read and write those. An empty list is
- * nobody, but for that of Pegasus, where it is everybody.
+ * The per-app access lists, which are stored in app envs. An app without a reader, writer or user list is open to everyone. An empty list
+ * matches nobody, except that an empty {@code allowed_users} counts as unset, as in Pegasus.
  */
 public final class AppAccess {
-    /** May read and write, as in Pegasus. */
+    /** Grants read and write access, as in Pegasus. */
     public static final String USERS = "replica_access_controller.allowed_users";
 
     public static final String READERS = "replica_access_controller.readers";
-    /** May read too. */
+    /** Grants write and read access. */
     public static final String WRITERS = "replica_access_controller.writers";
-    /** May read and write too. */
+    /** Grants the OPERATE right on the app, and read and write access. */
     public static final String ADMINISTRATORS = "replica_access_controller.administrators";
 
     private static final int LISTS_MAX = 10_000;
-    /** Lists by their text: it is looked at with every request. */
+    /** Caches parsed lists by their text, because they are checked on every request. */
     private static final Map<String, Set<String>> LISTS = new ConcurrentHashMap<>();
 
     private AppAccess() {}

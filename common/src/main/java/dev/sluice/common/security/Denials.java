@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts the calls that were denied, and logs one of them a second: whoever is denied often cannot fill the log. */
+/** Counts denied requests and logs at most one per second, so that a client cannot flood the log. */
 public final class Denials {
     private static final Logger LOG = LoggerFactory.getLogger(Denials.class);
     private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -14,7 +14,7 @@ public final class Denials {
     private final LongAdder count = new LongAdder();
     private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_EVERY_NANOS);
 
-    /** Notes that somebody at that address was denied that call. */
+    /** Records one denied request. */
     public void add(String name, Object address, Right right, String call) {
         count.increment();
         long last = loggedNanos.get();

@@ -23,9 +23,9 @@ import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** The service that clients have Kerberos tickets for. Asks no other server: the keys are in a file. */
+/** Authenticates clients by their Kerberos service tickets. Uses only the keytab and never contacts the KDC. */
 public final class Kerberos {
-    /** The one mechanism that is offered. */
+    /** The only supported SASL mechanism. */
     public static final String MECHANISM = "GSSAPI";
 
     private static final String LOGIN = "com.sun.security.auth.module.Krb5LoginModule";
@@ -40,7 +40,7 @@ public final class Kerberos {
         this.realm = realm;
     }
 
-    /** As the options of {@link SecurityOptions} say; null if they want none. */
+    /** Logs in as configured in the {@link SecurityOptions}; null if Kerberos is disabled. */
     public static @Nullable Kerberos of(Config config) {
         if (!config.get(SecurityOptions.KERBEROS)) {
             return null;
@@ -59,7 +59,7 @@ public final class Kerberos {
         return new Kerberos(logIn(principal, keytab), principal.substring(0, slash), principal.substring(at + 1));
     }
 
-    /** Begins to hear who a client is. */
+    /** Starts a SASL exchange with a client. */
     public SaslServer begin() throws SaslException {
         return inService(() -> {
             SaslServer made =
@@ -71,12 +71,12 @@ public final class Kerberos {
         });
     }
 
-    /** Takes what the client says, and gives what it is to be told; null if that is nothing. */
+    /** Evaluates the client's response and returns the next challenge, or null if there is none. */
     public byte @Nullable [] take(SaslServer server, byte[] said) throws SaslException {
         return inService(() -> server.evaluateResponse(said));
     }
 
-    /** The name of a client that has shown who it is. That of another realm keeps its realm, since it is somebody else. */
+    /** Returns an authenticated client's name. Only the server's own realm is stripped, so that names from other realms stay distinct. */
     public String nameOf(SaslServer server) {
         String principal = server.getAuthorizationID();
         String own = "@" + realm;
@@ -117,7 +117,7 @@ public final class Kerberos {
         return new Subject(true, subject.getPrincipals(), Set.of(), subject.getPrivateCredentials());
     }
 
-    /** Nobody acts for somebody else. */
+    /** Rejects impersonation: the authorization id must equal the authentication id. */
     private static final class OnlyAsOneself implements CallbackHandler {
         @Override
         public void handle(Callback[] callbacks) throws UnsupportedCallbackException {

@@ -6,13 +6,13 @@ import java.net.UnknownHostException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says at the start of a server if anybody on the network may do anything with it. */
+/** Warns at startup if a server is reachable from the network without authentication. */
 public final class Openness {
     private static final Logger LOG = LoggerFactory.getLogger(Openness.class);
 
     private Openness() {}
 
-    /** Logs one line if it is so. */
+    /** Logs the warning if it applies. */
     public static void warn(HostPort address, TlsPort tls, AccessRules access) {
         if (isOpen(address.host(), tls, access)) {
             LOG.warn(
@@ -21,7 +21,7 @@ public final class Openness {
         }
     }
 
-    /** True if others than this machine reach the address, and need no certificate. */
+    /** True if the host is not a loopback address and neither access control nor client certificates are enforced. */
     static boolean isOpen(String host, TlsPort tls, AccessRules access) {
         boolean closed = access.on() || (tls.required() && tls.certificateRequired());
         return !closed && !isLoopback(host);
@@ -31,7 +31,7 @@ public final class Openness {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
-            return false; // binding will say more
+            return false; // binding will report the error
         }
     }
 }

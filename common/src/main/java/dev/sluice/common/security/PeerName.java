@@ -10,14 +10,14 @@ import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/** The name of who is at the other end of a connection: the common name (CN) of the certificate that was shown. */
+/** Extracts the name of a connection's peer: the common name (CN) of its certificate. */
 public final class PeerName {
-    /** Of those who have shown nothing. */
+    /** The name of an unauthenticated peer. */
     public static final String NOBODY = "";
 
     private PeerName() {}
 
-    /** Of the connection, whose handshake is over if it has TLS. */
+    /** Returns the peer's name. The TLS handshake, if any, must have completed. */
     public static String of(ChannelPipeline pipeline) {
         SslHandler tls = pipeline.get(SslHandler.class);
         return tls == null ? NOBODY : of(tls.engine().getSession());
@@ -31,7 +31,7 @@ public final class PeerName {
         }
     }
 
-    /** A name with characters that would garble a log is nobody's. */
+    /** A name with control characters, which could garble the log, is treated as unauthenticated. */
     static String of(X509Certificate certificate) {
         try {
             List<Rdn> parts = new LdapName(certificate.getSubjectX500Principal().getName()).getRdns();

@@ -16,7 +16,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 
-/** Reads certificates and keys. What cannot be used is a {@link ConfigException} with the name of the file, never its content. */
+/** Reads PEM certificates and keys. Errors are a {@link ConfigException} that names the file but never quotes its content. */
 final class PemFiles {
     private static final long BYTES_MAX = 4 << 20;
     private static final String KEY_BEGINS = "-----BEGIN PRIVATE KEY-----";
@@ -40,7 +40,7 @@ final class PemFiles {
         throw new ConfigException(file + ": expected certificates in the form PEM, found none");
     }
 
-    /** The key of that certificate. */
+    /** Reads the private key and verifies that it matches the certificate. */
     static PrivateKey key(Path file, X509Certificate certificate) {
         String text = new String(read(file), StandardCharsets.ISO_8859_1);
         int begin = text.indexOf(KEY_BEGINS);
@@ -59,7 +59,7 @@ final class PemFiles {
                 return key;
             }
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            // What these say may quote the key.
+            // The cause is dropped because its message may quote the key.
             throw new ConfigException(file + ": expected a key of the kind "
                     + certificate.getPublicKey().getAlgorithm()
                     + ", as its certificate has it; it cannot be read as one");

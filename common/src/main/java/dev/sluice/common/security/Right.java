@@ -1,19 +1,19 @@
 package dev.sluice.common.security;
 
-/** What somebody needs for a call. */
+/** The permission that a request requires. */
 public enum Right {
-    /** Find out where the partitions of an app and the meta servers are, and say who one is: everybody may. */
+    /** Locate partitions and meta servers, and authenticate. Granted to everyone, unless authentication is mandatory. */
     FIND,
     /** Read rows of an app. */
     READ,
     /** Write rows of an app. */
     WRITE,
-    /** See apps, nodes, loads, meters, options. */
+    /** View apps, nodes, loads, metrics and options. */
     OBSERVE,
-    /** Change apps and where their replicas are, run loads, write checkpoints. */
+    /** Change apps and replica placement, run loads and write checkpoints. */
     OPERATE,
-    /** Remote commands, fault points, options, and what concerns the cluster as a whole. */
+    /** Run remote commands, set fault points and options, and control the cluster as a whole. */
     ADMINISTER,
-    /** Speak as a server of the cluster. */
+    /** Act as a server of the cluster. */
     SERVE
 }

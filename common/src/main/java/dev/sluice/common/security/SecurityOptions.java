@@ -4,7 +4,7 @@ import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 import java.util.List;
 
-/** The options of every server about who may reach it. */
+/** The TLS, authentication and authorization options of every server. */
 public final class SecurityOptions {
     public static final Option<String> TLS = Options.choice("security", "tls", "off", "accepted", "used", "required")
             .defaultValue("off")

@@ -27,16 +27,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS as one process speaks it, on both ends of connections. Safe for use by several threads.
+ * The TLS contexts of one process, for inbound and outbound connections. Thread-safe.
  *
- * <p>New connections have it looked, once a second at most, whether the files have changed. What was read last is used until the
- * new files can be.
+ * <p>New connections trigger a check for changed certificate files, at most once per second. The previous certificates stay in use until
+ * the new files load successfully.
  */
 public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Computes what is dear in handshakes: thousands that come at once, after a restart, must not hold up what is served. */
+    /** Runs the CPU-heavy part of handshakes, so that a burst of reconnects after a restart does not block the network threads. */
     public static final Executor HANDSHAKES = Executors.newFixedThreadPool(2, work -> {
         Thread thread = new Thread(work, "tls-handshake");
         thread.setDaemon(true);
@@ -46,20 +46,20 @@ public final class Tls {
     private final TlsSettings settings;
     private final AtomicLong lookedNanos = new AtomicLong(System.nanoTime());
     private volatile Loaded loaded;
-    /** Of the files that could not be used, so that this is said once. */
+    /** Identifies the last failed reload, so that it is logged only once. */
     private volatile String refused = "";
 
-    /** What stands in the files, as it was when they had that state. */
+    /** The contexts built from the files. {@code state} is the files' fingerprint at that time. */
     private record Loaded(
             String state, @Nullable SslContext accepting, SslContext connecting, String ownName, Instant validUntil) {}
 
-    /** Reads the files. Throws {@link ConfigException}, which names the one that cannot be used. */
+    /** Loads the files. Throws a {@link ConfigException} that names any unusable file. */
     public Tls(TlsSettings settings) {
         this.settings = settings;
         this.loaded = load(state());
     }
 
-    /** The end of a connection that was accepted. Only for settings with an identity. */
+    /** Creates the engine for an inbound connection. The settings must have an identity. */
     public SSLEngine accepting(boolean certificateRequired) {
         SslContext context = current().accepting();
         if (context == null) {
@@ -72,18 +72,18 @@ public final class Tls {
         return engine;
     }
 
-    /** The end of a connection that is made to that address. */
+    /** Creates the engine for an outbound connection to the given address. */
     public SSLEngine connecting(String host, int port) {
         String name = settings.serverName().isEmpty() ? host : settings.serverName();
         return current().connecting().newEngine(ByteBufAllocator.DEFAULT, name, port);
     }
 
-    /** When its own certificate ends; {@link Instant#MAX} without one. */
+    /** Returns the expiry time of this process's certificate; {@link Instant#MAX} if it has none. */
     public Instant validUntil() {
         return loaded.validUntil();
     }
 
-    /** The name that others see. */
+    /** The common name in this process's certificate. */
     String ownName() {
         return loaded.ownName();
     }
@@ -92,12 +92,12 @@ public final class Tls {
         long looked = lookedNanos.get();
         long now = System.nanoTime();
         if (now - looked >= LOOK_AGAIN_NANOS && lookedNanos.compareAndSet(looked, now)) {
-            ForkJoinPool.commonPool().execute(this::readIfChanged); // network threads wait for no disk
+            ForkJoinPool.commonPool().execute(this::readIfChanged); // keep disk I/O off the network threads
         }
         return loaded;
     }
 
-    /** Reads the files if they have changed. If they cannot be used now the log says why, and what was read last holds. */
+    /** Reloads the files if they have changed. On failure, logs the reason and keeps the previous certificates. */
     public synchronized void readIfChanged() {
         String state = "";
         try {
@@ -142,7 +142,7 @@ public final class Tls {
         }
     }
 
-    /** Another text once a file has changed. */
+    /** Returns a fingerprint of the files' attributes, which changes when a file does. */
     private String state() {
         StringBuilder state = new StringBuilder();
         for (Path file : files()) {

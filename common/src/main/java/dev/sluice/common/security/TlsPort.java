@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server has to do with TLS.
+ * The TLS mode of a server.
  *
- * @param tls null if it has none
- * @param used for the connections that the server makes
- * @param required connections without TLS are closed
- * @param certificateRequired from whoever connects with TLS
+ * @param tls null if TLS is off
+ * @param used whether outbound connections use TLS
+ * @param required whether inbound plaintext connections are closed
+ * @param certificateRequired whether TLS clients must present a certificate
  */
 public record TlsPort(@Nullable Tls tls, boolean used, boolean required, boolean certificateRequired) {
     /** Without TLS. */
     public static final TlsPort OFF = new TlsPort(null, false, false, false);
 
-    /** As the options of {@link SecurityOptions} say. Throws {@link ConfigException} if a file cannot be used. */
+    /** Reads the mode from the {@link SecurityOptions}. Throws {@link ConfigException} if a file cannot be used. */
     public static TlsPort of(Config config) {
         String mode = config.get(SecurityOptions.TLS);
         if (mode.equals("off")) {
@@ -30,12 +30,12 @@ public record TlsPort(@Nullable Tls tls, boolean used, boolean required, boolean
                 tls, required || mode.equals("used"), required, config.get(SecurityOptions.CERTIFICATE_REQUIRED));
     }
 
-    /** For the connections that the server makes; null if they go without. */
+    /** Returns the TLS contexts for outbound connections; null if they are plaintext. */
     public @Nullable Tls forOwnConnections() {
         return used ? tls : null;
     }
 
-    /** Where the files of a server lie, as the options of {@link SecurityOptions} say. Throws {@link ConfigException} if one is missing. */
+    /** Reads the server's PEM paths from the {@link SecurityOptions}. Throws {@link ConfigException} if one is not set. */
     public static TlsSettings settings(Config config) {
         return TlsSettings.trusting(path(config, SecurityOptions.TRUSTED))
                 .as(path(config, SecurityOptions.CERTIFICATE), path(config, SecurityOptions.KEY))

@@ -4,33 +4,32 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the PEM files of one side of TLS lie, and whom it expects at the other end.
+ * The PEM files of a TLS endpoint, and the server name that it expects. Immutable.
  *
- * @param trusted certificates of the authorities whose certificates are believed
- * @param identity what this side shows of itself; null for a client without a certificate
- * @param serverName that the certificate of every server has to have, for certificates that do not name the addresses of their
- *     servers; empty: the address that is connected to
+ * @param trusted the certificates of the trusted CAs
+ * @param identity this endpoint's certificate and key; null for a client without a certificate
+ * @param serverName the name that every server certificate must contain; empty to verify the address that is connected to instead
  */
 public record TlsSettings(Path trusted, @Nullable Identity identity, String serverName) {
     /**
-     * A certificate and its key.
+     * A certificate and its private key.
      *
-     * @param certificate the certificate, and behind it those that lead to the authority
-     * @param key in the form PKCS#8, without a password
+     * @param certificate the certificate, followed by any intermediate certificates
+     * @param key an unencrypted PKCS#8 key
      */
     public record Identity(Path certificate, Path key) {}
 
-    /** For a client that shows no certificate, and connects to servers whose certificates name their addresses. */
+    /** Creates settings for a client that has no certificate and verifies each server's certificate against its address. */
     public static TlsSettings trusting(Path trusted) {
         return new TlsSettings(trusted, null, "");
     }
 
-    /** The same with a certificate to show. */
+    /** Returns a copy that presents the given certificate. */
     public TlsSettings as(Path certificate, Path key) {
         return new TlsSettings(trusted, new Identity(certificate, key), serverName);
     }
 
-    /** The same for servers whose certificates have that name instead of their addresses. */
+    /** Returns a copy that verifies server certificates against this name instead of the server's address. */
     public TlsSettings expecting(String name) {
         return new TlsSettings(trusted, identity, name);
     }

@@ -1,7 +1,7 @@
 /**
- * Who may reach a server, and do what there: TLS with certificates that are read again when they change.
+ * TLS with certificate reloading, Kerberos authentication, and authorization. Start with {@link dev.sluice.common.security.AccessRules}.
  *
- * <p>Nothing here knows of requests; {@code dev.sluice.common.rpc} asks.
+ * <p>This package is independent of request types; {@code dev.sluice.common.rpc} enforces its decisions.
  */
 @NullMarked
 package dev.sluice.common.security;

@@ -2,16 +2,16 @@ package dev.sluice.common.time;
 
 import java.util.concurrent.TimeUnit;
 
-/** The two clocks of a process, given to whoever needs the time so that tests can move it. */
+/** The monotonic clock and the wall clock, injected so that tests can control time. */
 public interface Clock {
-    /** Milliseconds that only grow, for leases, time-outs and rates; the origin means nothing. */
+    /** Monotonic milliseconds with an arbitrary origin, for leases, timeouts and rates. */
     long nowMs();
 
-    /** The same clock in nanoseconds, for what takes less than a millisecond; as fine as the clock is. */
+    /** The monotonic clock in nanoseconds. The resolution depends on the implementation. */
     default long nowNanos() {
         return TimeUnit.MILLISECONDS.toNanos(nowMs());
     }
 
-    /** Milliseconds since 1970, for what people and other machines see: expiry, creation times. May jump. */
+    /** Wall time in Unix milliseconds, for expiry and creation times. May jump. */
     long wallMs();
 }

@@ -1,13 +1,13 @@
 package dev.sluice.common.time;
 
 /**
- * Runs tasks one after the other, so that what they own needs no lock.
+ * Runs tasks serially, so that the state they own needs no locks.
  *
- * <p>In a server it is one named thread; in a test it is virtual time turned by hand. A task must not block: work that
- * waits for a disk or a peer runs on a pool and comes back as another task.
+ * <p>In a server it is one named thread; in a test it runs on virtual time. A task must not block: disk or network waits run on a pool,
+ * which posts the result as another task.
  */
 public interface EventLoop extends Clock {
-    /** Runs the task after those handed over before, never inside this call. Dropped once the loop is closed. */
+    /** Queues the task in FIFO order and never runs it inline. Tasks are dropped once the loop is closed. */
     void execute(Runnable task);
 
     /** Runs the task once after the delay, unless it is cancelled before. */
@@ -16,9 +16,9 @@ public interface EventLoop extends Clock {
     /** True if the caller runs on this loop. */
     boolean inLoop();
 
-    /** Something that was scheduled. */
+    /** A handle to a scheduled task. */
     interface Timer {
-        /** Keeps the task from running if it has not begun; harmless otherwise. */
+        /** Cancels the task if it has not started; otherwise does nothing. */
         void cancel();
     }
 }

@@ -5,7 +5,7 @@ import java.util.Deque;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
-/** How fast something grows, measured over the last seconds, and when it will be complete. */
+/** Measures a rate of progress over the last ten seconds and estimates the remaining time. */
 public final class RateMeter {
     private static final long WINDOW_MS = 10_000;
 
@@ -13,7 +13,7 @@ public final class RateMeter {
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    /** The amount at that time. An amount that went back begins a new measurement. */
+    /** Records the cumulative amount. A decrease restarts the measurement. */
     public void record(long nowMs, double amount) {
         if (!samples.isEmpty() && amount < samples.getLast().amount()) {
             samples.clear();
@@ -24,7 +24,7 @@ public final class RateMeter {
         }
     }
 
-    /** Per second; empty until there are two measurements. */
+    /** Returns the rate per second; empty until there are two samples at different times. */
     public OptionalDouble perSecond() {
         if (samples.size() < 2) {
             return OptionalDouble.empty();
@@ -36,7 +36,7 @@ public final class RateMeter {
                         (samples.getLast().amount() - samples.getFirst().amount()) * 1000 / elapsedMs);
     }
 
-    /** Seconds until the total is reached; empty while nothing moves. */
+    /** Estimates the seconds until the total is reached; empty while there is no progress. */
     public OptionalLong secondsUntil(double total) {
         OptionalDouble rate = perSecond();
         if (rate.isEmpty() || rate.getAsDouble() <= 0) {

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An event loop that is one daemon thread. A task that throws is logged; the loop goes on. */
+/** An event loop on one daemon thread. An exception from a task is logged, and the loop keeps running. */
 public final class ThreadEventLoop implements EventLoop, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadEventLoop.class);
 
@@ -58,7 +58,7 @@ public final class ThreadEventLoop implements EventLoop, AutoCloseable {
         return clock.wallMs();
     }
 
-    /** Drops what is scheduled, lets what was handed over before finish, and waits up to ten seconds for it. */
+    /** Drops delayed tasks and waits up to ten seconds for queued tasks to finish. */
     @Override
     public void close() {
         executor.shutdown();

@@ -1,6 +1,4 @@
-/**
- * Time as something that is given: the clock and the event loop that owners of state run on, and the backoff between retries.
- */
+/** Injectable clocks, event loops and retry backoff. Start with {@link dev.sluice.common.time.EventLoop}. */
 @NullMarked
 package dev.sluice.common.time;
 

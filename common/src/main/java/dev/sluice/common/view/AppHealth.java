@@ -4,12 +4,12 @@ import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigResponse;
 
 /**
- * How many partitions of an app are how healthy.
+ * The partitions of an app, counted by health.
  *
- * @param fullyHealthy with all their replicas
- * @param unhealthy the others
- * @param writeUnhealthy of these, those that may refuse writes: with fewer than two replicas
- * @param readUnhealthy of these, those that cannot be read: without a primary, or of an app whose restore has failed
+ * @param fullyHealthy partitions with a primary and all their replicas
+ * @param unhealthy all other partitions
+ * @param writeUnhealthy unhealthy partitions that may reject writes: without a primary, or with fewer than two replicas
+ * @param readUnhealthy unhealthy partitions that cannot be read: without a primary, or of an app whose restore has failed
  */
 public record AppHealth(int fullyHealthy, int unhealthy, int writeUnhealthy, int readUnhealthy) {
     static final AppHealth NONE = new AppHealth(0, 0, 0, 0);

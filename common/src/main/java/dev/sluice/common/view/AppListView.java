@@ -21,15 +21,15 @@ public record AppListView(List<TextTable> shown) {
         shown = List.copyOf(shown);
     }
 
-    /** The apps, and how many there are. */
+    /** Builds the app list and a count. */
     public static AppListView of(List<AppInfo> apps, ZoneId zone) {
         return new AppListView(List.of(general(apps, zone), count(apps)));
     }
 
     /**
-     * The apps, how healthy the available ones are, and how many there are.
+     * Builds the app list, the health of each available app, and a summary.
      *
-     * @param configurations of the available ones, by name; one that went away meanwhile may be missing
+     * @param configurations the configurations of the available apps, by name; apps without one are left out of the health table
      */
     public static AppListView detailed(
             List<AppInfo> apps, ZoneId zone, Map<String, QueryConfigResponse> configurations) {
@@ -67,14 +67,14 @@ public record AppListView(List<TextTable> shown) {
         return new AppListView(List.of(general(apps, zone), healthy, summary));
     }
 
-    /** Those that can be used. */
+    /** Returns the apps with the status {@code AS_AVAILABLE}. */
     public static List<AppInfo> available(List<AppInfo> apps) {
         return apps.stream()
                 .filter(app -> app.getStatus() == AppStatus.AS_AVAILABLE)
                 .toList();
     }
 
-    /** Unix seconds as {@code YYYY-MM-DD_hh:mm:ss}; {@code -} for none, {@code never} for what no calendar has. */
+    /** Formats Unix seconds as {@code YYYY-MM-DD_hh:mm:ss}; {@code -} if unset, {@code never} if after the year 9999. */
     public static String time(long unixSeconds, ZoneId zone) {
         if (unixSeconds > LAST_SECOND) {
             return "never";

@@ -17,7 +17,7 @@ public record AppView(List<TextTable> shown) {
         shown = List.copyOf(shown);
     }
 
-    /** The tables of one app; detailed: also where its replicas are. */
+    /** Builds the tables of one app. {@code detailed} adds replica placement and health. */
     public static AppView of(String name, QueryConfigResponse config, boolean detailed) {
         int maxReplicas = config.getPartitions().stream()
                 .mapToInt(PartitionConfiguration::getMaxReplicaCount)

@@ -20,9 +20,9 @@ public record NodeView(List<TextTable> shown) {
     }
 
     /**
-     * The nodes that are wanted, and how many there are of all.
+     * Lists the nodes that match the filter, with a summary of all nodes.
      *
-     * @param nodes all that the leader knows
+     * @param nodes all nodes known to the meta leader
      */
     public static NodeView of(Map<HostPort, NodeStatus> nodes, Predicate<NodeStatus> wanted) {
         TextTable details = TextTable.columns("details", "address", "status");
@@ -35,10 +35,10 @@ public record NodeView(List<TextTable> shown) {
     }
 
     /**
-     * The same with the replicas that each has.
+     * Like {@link #of}, with each node's replica counts.
      *
-     * @param configurations of all apps
-     * @param releases what each runs, as far as it is known; empty to leave those columns out
+     * @param configurations the configurations of all apps
+     * @param releases each node's release, where known; empty to omit those columns
      */
     public static NodeView detailed(
             Map<HostPort, NodeStatus> nodes,
@@ -68,9 +68,9 @@ public record NodeView(List<TextTable> shown) {
     }
 
     /**
-     * What a server runs.
+     * The release that a server runs.
      *
-     * @param newestFormat that it reads
+     * @param newestFormat the newest format version that it can read
      */
     public record Release(String version, String newestFormat) {
         static final Release UNKNOWN = new Release("", "");
@@ -92,7 +92,7 @@ public record NodeView(List<TextTable> shown) {
         return status == NodeStatus.NS_ALIVE ? "ALIVE" : "UNALIVE";
     }
 
-    /** Primaries and secondaries of each node, over all apps. */
+    /** Counts the primaries and secondaries of each node, over all apps. */
     private static Map<HostPort, int[]> replicas(Collection<QueryConfigResponse> configurations) {
         Map<HostPort, int[]> counts = new TreeMap<>();
         for (QueryConfigResponse configuration : configurations) {

@@ -8,14 +8,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The tables that show the replicas of a replica server, and the apps that they are of. */
+/** The tables that show a replica server's replicas and their apps. */
 public final class ReplicaInfoView {
     private ReplicaInfoView() {}
 
     /**
-     * A row for each replica.
+     * Builds a table with one row per replica.
      *
-     * @param apps as the node knows them; of one that it does not know the name is {@code -}
+     * @param apps the apps known to the node; the name of any other app is shown as {@code -}
      */
     public static TextTable replicas(HostPort node, List<ReplicaInfo> infos, List<AppInfo> apps) {
         Map<Integer, String> names = new HashMap<>();

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * A table as people see it: its name in brackets, then aligned columns under a header, or one fact per line.
+ * A text table: its name in brackets, then either aligned columns under a header or one key-value pair per line.
  *
- * <p>As JSON its rows are keyed by their first column.
+ * <p>In JSON, rows are keyed by their first column.
  */
 public final class TextTable {
     private static final String GAP = "  ";
@@ -29,12 +29,12 @@ public final class TextTable {
         return new TextTable(name, List.of(header));
     }
 
-    /** A table of facts, each with a name. */
+    /** A table of key-value pairs. */
     public static TextTable facts(String name) {
         return new TextTable(name, List.of());
     }
 
-    /** Adds a row with a value for each column, or a fact with its name and value. */
+    /** Adds a row: one value per column, or a key and its value. */
     public TextTable add(Object... values) {
         int expected = header.isEmpty() ? 2 : header.size();
         if (values.length != expected) {
@@ -45,7 +45,6 @@ public final class TextTable {
         return this;
     }
 
-    /** As it stands in brackets. */
     public String name() {
         return name;
     }
@@ -55,7 +54,7 @@ public final class TextTable {
         return byFirstColumn(value -> value);
     }
 
-    /** The same with every value as text, as Pegasus' servers print it. */
+    /** Like {@link #toJson}, with every value as a string, as Pegasus' servers print it. */
     public Map<String, Object> toTexts() {
         return byFirstColumn(Object::toString);
     }
@@ -102,7 +101,7 @@ public final class TextTable {
         return text.toString();
     }
 
-    /** Numbers and truth values stay what they are in JSON; all else is text. */
+    /** Numbers and booleans keep their JSON type; everything else becomes a string. */
     private static Object plain(Object value) {
         return value instanceof Number || value instanceof Boolean ? value : value.toString();
     }

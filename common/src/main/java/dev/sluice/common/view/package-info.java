@@ -1,4 +1,4 @@
-/** What people see of apps and nodes: the same tables in the shell and over HTTP. Values only, without I/O. */
+/** Formats apps and nodes as tables for the shell and HTTP, without I/O. Start with {@link dev.sluice.common.view.TextTable}. */
 @NullMarked
 package dev.sluice.common.view;
 

@@ -20,9 +20,8 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files in memory, as unkind as a disk: {@link #crash} loses content that was not synced and names whose directory was not.
- * A file that is renamed into another directory is lost if only its old one was synced. Operations fail on demand, and the
- * disk can be full.
+ * An in-memory file system that simulates power loss: {@link #crash} discards unsynced content and unsynced directory entries. A file that
+ * is moved to another directory is lost if only the old directory was synced. Also supports injected failures and full disks.
  */
 public final class CrashableFileSystem implements FileSystem {
     private static final int NAMES_MAX = 1_000;
@@ -34,7 +33,7 @@ public final class CrashableFileSystem implements FileSystem {
     private Fault fault = (operation, path) -> {};
     private int crashes;
 
-    /** What can be made to fail. */
+    /** The operations that a fault can fail. */
     public enum Operation {
         CREATE,
         OPEN,
@@ -49,38 +48,38 @@ public final class CrashableFileSystem implements FileSystem {
         DELETE
     }
 
-    /** Asked before every operation; what it throws is how the operation ends. */
+    /** A hook that runs before every operation and fails it by throwing. */
     @FunctionalInterface
     public interface Fault {
         void before(Operation operation, Path path) throws IOException;
 
-        /** Asked before a write, after {@link #before}: so many bytes. */
+        /** Called with the size of each write, after {@link #before}. */
         default void beforeWrite(Path path, int bytes) throws IOException {}
     }
 
-    /** Power is lost: nothing survives that was not synced, and open files are of no more use. */
+    /** Simulates a power loss: discards everything unsynced and invalidates open files. */
     public synchronized void crash() {
         crashes++;
         root.crash(null);
     }
 
-    /** Power is lost, and of what was not synced some has reached the disk by chance; the last write may be torn. */
+    /** Simulates a power loss in which a random part of the unsynced changes survives. The last write may be torn. */
     public synchronized void crash(Random chance) {
         crashes++;
         root.crash(chance);
     }
 
-    /** From now on every operation asks; one at a time. */
+    /** Sets the fault hook, replacing the previous one. */
     public synchronized void setFault(Fault newFault) {
         fault = newFault;
     }
 
-    /** Size of the disk; a write that needs more fails. */
+    /** Sets the disk capacity. Writes that exceed it fail. */
     public synchronized void setCapacityBytes(long bytes) {
         capacityBytes = bytes;
     }
 
-    /** From now on a directory is a disk of its own, of that size; a write below it that needs more fails. */
+    /** Makes the directory a separate disk with the given capacity. */
     public synchronized void setCapacityBytes(Path directory, long bytes) {
         disks.put(normal(directory), bytes);
     }
@@ -220,7 +219,7 @@ public final class CrashableFileSystem implements FileSystem {
     private long freeBytes(Path path) {
         Path disk = diskOf(path);
         long total = totalBytesOf(disk);
-        // Without a limit nobody needs to know what is used of it.
+        // Skip computing the usage of an unlimited disk.
         return total == Long.MAX_VALUE ? total : Math.max(0, total - usedBytes(below(disk)));
     }
 
@@ -239,7 +238,7 @@ public final class CrashableFileSystem implements FileSystem {
         return require(one) == require(other);
     }
 
-    /** The directory that is a disk of its own and has the path; null if it lies on the one disk of all others. */
+    /** Returns the root of the separate disk that contains the path; null for the default disk. */
     private @Nullable Path diskOf(Path path) {
         if (disks.isEmpty()) {
             return null;
@@ -267,7 +266,7 @@ public final class CrashableFileSystem implements FileSystem {
         return path.toAbsolutePath().normalize();
     }
 
-    /** From the root on; a process asks for the same few paths over and over. */
+    /** Splits a path into its components. Cached, because the same few paths are used repeatedly. */
     private List<String> names(Path path) {
         List<String> known = namesOf.get(path);
         if (known == null) {
@@ -329,7 +328,7 @@ public final class CrashableFileSystem implements FileSystem {
         throw new FileSystemException(path.toString(), null, "is a directory");
     }
 
-    /** A handle; it dies with the process that opened it. */
+    /** A file handle, which a crash invalidates. */
     private final class OpenFile implements File {
         private final Path path;
         private final Content content;

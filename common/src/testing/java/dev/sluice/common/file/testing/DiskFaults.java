@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Faults of disks, for {@link CrashableFileSystem#setFault}: a directory and all below it cannot be read, cannot be written, or
- * only so many bytes more. Safe for use by several threads.
+ * Disk faults for {@link CrashableFileSystem#setFault}: fails the reads or writes under a directory, immediately or after a number of
+ * bytes. Thread-safe.
  */
 public final class DiskFaults implements Fault {
     private static final Set<Operation> WRITES = EnumSet.complementOf(EnumSet.of(Operation.OPEN, Operation.READ));
@@ -20,24 +20,24 @@ public final class DiskFaults implements Fault {
     private final Map<Path, Set<Operation>> failing = new HashMap<>();
     private final Map<Path, Long> bytesLeft = new HashMap<>();
 
-    /** Every read below the directory ends with an error. */
+    /** Fails every read under the directory. */
     public synchronized void failReads(Path directory) {
         failing.computeIfAbsent(directory, unknown -> EnumSet.noneOf(Operation.class))
                 .add(Operation.READ);
     }
 
-    /** Every change below the directory ends with an error. */
+    /** Fails every modification under the directory. */
     public synchronized void failWrites(Path directory) {
         failing.computeIfAbsent(directory, unknown -> EnumSet.noneOf(Operation.class))
                 .addAll(WRITES);
     }
 
-    /** After so many bytes every change below the directory ends with an error; the write that reaches it is not done. */
+    /** Fails every modification under the directory after that many more bytes, starting with the write that exceeds the limit. */
     public synchronized void failWritesAfter(Path directory, long bytes) {
         bytesLeft.put(directory, bytes);
     }
 
-    /** The disks are in order again. */
+    /** Clears all faults. */
     public synchronized void mend() {
         failing.clear();
         bytesLeft.clear();

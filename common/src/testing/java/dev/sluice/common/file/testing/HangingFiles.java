@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another file system, of which one directory can hang as a disk does that does not answer: whoever comes to a file there, or has
- * one open, waits until it goes on. The rest is as before. Safe for use by several threads.
+ * Wraps a file system so that one directory can hang like an unresponsive disk: every operation under it, including on open files, blocks
+ * until it is resumed. Thread-safe.
  */
 public final class HangingFiles {
     private final FileSystem files;
@@ -21,28 +21,28 @@ public final class HangingFiles {
         this.files = files;
     }
 
-    /** What is given to the code under test. */
+    /** Returns the wrapped file system for the code under test. */
     public FileSystem files() {
         return guarded(FileSystem.class, files, null);
     }
 
-    /** From now on everything that is done below that directory waits. */
+    /** Blocks all further operations under the directory. */
     public synchronized void hang(Path directory) {
         hanging = directory;
     }
 
-    /** The disk answers again, and all who wait go on. */
+    /** Ends the hang and unblocks all waiting threads. */
     public synchronized void goOn() {
         hanging = null;
         notifyAll();
     }
 
-    /** So many threads wait for the disk. */
+    /** Returns the number of blocked threads. */
     public synchronized int waiting() {
         return waiting;
     }
 
-    /** @param opened where the target lies; null: each call says so */
+    /** @param opened the path of an open file; null to take the path from each call's first argument */
     private <T> T guarded(Class<T> type, T target, @Nullable Path opened) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {

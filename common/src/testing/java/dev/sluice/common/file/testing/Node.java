@@ -7,12 +7,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a name stands for: now, and after a crash. */
+/** An in-memory file or directory, with its current and its durable state. */
 sealed interface Node {
-    /** Forgets what was not made durable; with a source of chance, only some of it. */
+    /** Discards unsynced changes; only a random part of them if {@code chance} is given. */
     void crash(@Nullable Random chance);
 
-    /** Names of a directory. */
+    /** The entries of a directory. */
     final class Directory implements Node {
         final TreeMap<String, Node> entries = new TreeMap<>();
         private TreeMap<String, Node> durable = new TreeMap<>();
@@ -32,7 +32,7 @@ sealed interface Node {
         }
     }
 
-    /** Bytes of a file, which may have several names. */
+    /** The content of a file, which may have several hard links. */
     final class Content implements Node {
         private byte[] bytes = new byte[0];
         private int size;
@@ -40,7 +40,7 @@ sealed interface Node {
         /** Changes since the last sync, oldest first. */
         private final List<Change> changes = new ArrayList<>();
 
-        /** Bytes written at a position; null: cut or extended to it. */
+        /** A write at a position, or a resize to that position if {@code written} is null. */
         @SuppressWarnings("ArrayRecordComponent") // never compared
         private record Change(int position, byte @Nullable [] written) {}
 
@@ -58,7 +58,7 @@ sealed interface Node {
             resize(newSize);
         }
 
-        /** Bytes from a position on, at most so many; none behind the end. */
+        /** Reads up to {@code lengthMax} bytes; empty at or past the end. */
         byte[] read(long position, int lengthMax) {
             if (position >= size) {
                 return new byte[0];

@@ -1,6 +1,4 @@
-/**
- * A twin of the file system: in memory, and it crashes on demand.
- */
+/** Test doubles for the file system. Start with {@link dev.sluice.common.file.testing.CrashableFileSystem}. */
 @NullMarked
 package dev.sluice.common.file.testing;
 

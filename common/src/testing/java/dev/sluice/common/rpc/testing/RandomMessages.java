@@ -30,7 +30,7 @@ import org.apache.thrift.meta_data.StructMetaData;
 import org.apache.thrift.protocol.TType;
 import org.jspecify.annotations.Nullable;
 
-/** Requests with something in their fields, and what may become of their bytes on the way. All from one source of chance. */
+/** Generates random messages and corrupts their bytes, for fuzz tests. Deterministic for a given random source. */
 public final class RandomMessages {
     private static final int[] EXTREMES = {0, 1, -1, Integer.MAX_VALUE, Integer.MIN_VALUE, 0x7ffffff0, 1 << 20, 1 << 24
     };
@@ -38,12 +38,11 @@ public final class RandomMessages {
 
     private final Random random;
 
-    /** All that it makes comes from that source. */
     public RandomMessages(Random random) {
         this.random = random;
     }
 
-    /** Every kind of request that servers know: the client protocol's, also where we do not have it, and our own. */
+    /** Returns every public RPC: those of the client protocol, including unsupported ones, and the internal ones. */
     public static List<Rpc<?, ?>> allRpcs() {
         List<Rpc<?, ?>> rpcs = new ArrayList<>(AbsentRpcs.WITH_HINT);
         for (Class<?> table : List.of(DataRpcs.class, AdminRpcs.class, AbsentRpcs.class, InternalRpcs.class)) {
@@ -66,7 +65,7 @@ public final class RandomMessages {
         }
     }
 
-    /** The message with any values in most of its fields, and in all that are required. */
+    /** Sets all required fields and most other fields of the message to random values. */
     public TBase<?, ?> filled(TBase<?, ?> message) {
         return fill(message, 0);
     }
@@ -78,7 +77,7 @@ public final class RandomMessages {
             return message;
         }
         fields.forEach((field, metaData) -> {
-            // Thrift writes no message without a required field: such bytes come of what is lost on the way only.
+            // Thrift cannot serialize a message that lacks a required field; only corruption produces one.
             boolean isRequired = metaData.requirementType == TFieldRequirementType.REQUIRED;
             Object value = !isRequired && random.nextInt(4) == 0 ? null : valueOf(metaData.valueMetaData, depth);
             if (value != null) {
@@ -125,7 +124,7 @@ public final class RandomMessages {
         }
     }
 
-    /** Of this machine, so that whoever calls it bothers nobody else; now and then none. */
+    /** Returns a loopback address, so that no other host is ever contacted, or occasionally an unset one. */
     private WireAddress address() {
         return random.nextInt(8) == 0
                 ? new WireAddress()
@@ -159,14 +158,14 @@ public final class RandomMessages {
         return random.nextInt(3) == 0 ? EXTREMES[random.nextInt(EXTREMES.length)] : random.nextInt(100_000);
     }
 
-    /** Mostly fewer than 20 of them, seldom up to 2,000. */
+    /** Returns random bytes: usually fewer than 20, rarely up to 2,000. */
     public byte[] bytes() {
         byte[] bytes = new byte[random.nextInt(random.nextInt(10) == 0 ? 2_000 : 20)];
         random.nextBytes(bytes);
         return bytes;
     }
 
-    /** The same bytes, or with some flipped, cut out, put in, cut off, or with an extreme number among them. */
+    /** Returns a copy with up to four mutations: changed, deleted or inserted bytes, truncation, or an extreme integer. */
     public byte[] mutated(byte[] bytes) {
         byte[] result = bytes.clone();
         for (int i = random.nextInt(5); i > 0 && result.length > 8; i--) {

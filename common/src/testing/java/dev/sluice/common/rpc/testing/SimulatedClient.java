@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** What one process sends over the simulated network. */
+/** The RPC client of one process on the simulated network. */
 final class SimulatedClient implements RpcClient {
     private final SimulatedNetwork network;
     private final HostPort self;
@@ -62,13 +62,13 @@ final class SimulatedClient implements RpcClient {
         return known == null ? new Caller(self, null, 0) : new Caller(self, known.address(), known.incarnation());
     }
 
-    /** Across the network nobody shares an object. */
+    /** Copies a message, so that simulated processes never share an object. */
     @SuppressWarnings("unchecked") // a copy of a message is of its own type
     static <T extends TBase<?, ?>> T copy(T message) {
         return (T) message.deepCopy();
     }
 
-    /** An answer for which a thread may wait: meanwhile virtual time goes on. */
+    /** A future whose timed {@code get} advances virtual time while it waits. */
     private static final class Answer<R> extends CompletableFuture<R> {
         private final SimulatedNetwork network;
 

@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network in virtual time, as unkind as TCP over a bad one: messages take time, keep their order within a connection and
- * not across, are lost together with their connection or arrive late once a partition heals, and some are delivered twice.
+ * Simulates TCP over an unreliable network in virtual time. Messages are delayed, are ordered only within a connection, can be lost with
+ * their connection, can arrive late after a network partition heals, and can be duplicated.
  *
- * <p>What belongs to a process runs through its {@link Executor}, which drops it when the process is dead and holds it back
- * while it is paused. Nothing here is safe for use by several threads.
+ * <p>Each process runs its work through an {@link Executor}, which drops tasks while the process is dead and defers them while it is
+ * paused. Not thread-safe.
  */
 public final class SimulatedNetwork {
     private final EventLoop time;
@@ -43,7 +43,7 @@ public final class SimulatedNetwork {
 
     /** A direction between two addresses. */
     private record Link(HostPort from, HostPort to) {
-        // By hand: looked up for every message, often by code that is only interpreted yet.
+        // Written out for speed: called for every message, often before the JIT has compiled it.
 
         @Override
         public boolean equals(@Nullable Object other) {
@@ -59,26 +59,26 @@ public final class SimulatedNetwork {
     /** A server that can be reached. */
     record Endpoint(RpcHandlers handlers, Executor host) {}
 
-    /** How a thread of a process waits: it lets virtual time go on. */
+    /** Blocks a simulated thread by advancing virtual time. */
     public interface Waiter {
-        /** Returns once it is done, or after so many milliseconds. */
+        /** Returns once the condition holds or the timeout has passed. */
         void await(BooleanSupplier done, long msMax) throws InterruptedException;
     }
 
     /**
-     * How the network behaves.
+     * The network's latency and fault rates.
      *
-     * @param delayMsMin shortest way of a message
-     * @param delayMsMax longest way
-     * @param lossRate share of messages that break their connection
-     * @param repeatRate share of messages that arrive twice, of those that may
+     * @param delayMsMin the minimum message delay
+     * @param delayMsMax the maximum message delay
+     * @param lossRate the fraction of messages that break their connection
+     * @param repeatRate the fraction of repeatable messages that are delivered twice
      */
     public record Weather(int delayMsMin, int delayMsMax, double lossRate, double repeatRate) {
-        /** Fast, and nothing is lost. */
+        /** Low latency and no faults. */
         public static final Weather FINE = new Weather(0, 2, 0, 0);
     }
 
-    /** What is under way in one direction. */
+    /** The state of one direction between two addresses. */
     private static final class Route {
         private long lastArrivalMs;
         private final List<Runnable> held = new ArrayList<>();
@@ -86,8 +86,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * @param repeatable task codes whose requests may arrive twice
-     * @param onHandlerFailed hears what handlers and listeners throw, which real servers only log
+     * @param repeatable the task codes whose requests may be delivered twice
+     * @param onHandlerFailed receives exceptions from handlers and listeners, which real servers only log
      */
     public SimulatedNetwork(
             EventLoop time, Random chance, Set<String> repeatable, Waiter waiter, Consumer<Throwable> onHandlerFailed) {
@@ -98,7 +98,7 @@ public final class SimulatedNetwork {
         this.onHandlerFailed = onHandlerFailed;
     }
 
-    /** Hears a line for each message that arrives. */
+    /** Sets the consumer that receives a trace line for each delivered request and stream frame. */
     public void setTrace(Consumer<String> newTrace) {
         trace = newTrace;
     }
@@ -107,27 +107,27 @@ public final class SimulatedNetwork {
         weather = newWeather;
     }
 
-    /** The server at that address answers with these handlers, in that process. */
+    /** Binds a server to the address. Its handlers run on {@code host}. */
     public void bind(HostPort address, RpcHandlers handlers, Executor host) {
         endpoints.put(address, new Endpoint(handlers, host));
     }
 
-    /** The process at that address has died: its connections break, new ones are refused. */
+    /** Simulates the death of the process at the address: its connections break and new ones are refused. */
     public void unbind(HostPort address) {
         endpoints.remove(address);
         breakConnections(address);
     }
 
     /**
-     * The client of the process at an address.
+     * Creates the RPC client of the process at an address.
      *
-     * @param greeting as what it says hello; null for a client of servers
+     * @param greeting supplies a server's identity for its hello; null for a plain client
      */
     public RpcClient client(HostPort self, Executor host, @Nullable Supplier<ServerIdentity> greeting) {
         return new SimulatedClient(this, self, host, greeting);
     }
 
-    /** Nothing gets from one address to the other until {@link #heal}. */
+    /** Blocks traffic in one direction until {@link #heal}. */
     public void block(HostPort from, HostPort to) {
         blocked.add(new Link(from, to));
         count("blocked");
@@ -142,7 +142,7 @@ public final class SimulatedNetwork {
         return !blocked.isEmpty() && blocked.contains(new Link(from, to));
     }
 
-    /** Ends all partitions. What was held back by TCP arrives now. */
+    /** Heals all network partitions and delivers the messages that were held back. */
     public void heal() {
         List<Link> ended = List.copyOf(blocked);
         blocked.clear();
@@ -166,7 +166,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Breaks what goes from one address to the other, and its answers. */
+    /** Breaks the connections from one address to the other, including their replies. */
     public void breakConnection(HostPort from, HostPort to) {
         breakRoute(route(from, to));
     }
@@ -177,7 +177,7 @@ public final class SimulatedNetwork {
         users.forEach(Runnable::run);
     }
 
-    /** How often what happened: lost, late, repeated, blocked. */
+    /** Returns the number of injected faults by kind, such as lost, late, repeated and blocked. */
     public Map<String, Long> counts() {
         return counts;
     }
@@ -226,7 +226,7 @@ public final class SimulatedNetwork {
         route(from, to).onBreak.remove(told);
     }
 
-    /** A message of a stream: it comes in order, however late; a loss breaks the connection. */
+    /** Sends a stream frame, which arrives in order however late. A loss breaks the connection. */
     void sendInOrder(HostPort from, HostPort to, Runnable arrival) {
         if (isBlocked(from, to)) {
             route(from, to).held.add(arrival);
@@ -240,7 +240,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** A message that may be lost: then its connection broke, and others are on a new one. */
+    /** Sends a message that may be lost or overtaken, as if its connection broke and later messages used a new one. */
     void send(HostPort from, HostPort to, Runnable arrival) {
         if (isBlocked(from, to)) {
             if (chance.nextBoolean()) {

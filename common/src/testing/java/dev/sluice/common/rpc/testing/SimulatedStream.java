@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A stream between two processes, on a connection of its own. */
 final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
-    /** Frames on their way before the sender is asked to wait. */
+    /** The stream is not writable while this many frames are in flight. */
     private static final int FRAMES_UNDER_WAY_MAX = 32;
 
     private final SimulatedNetwork network;
@@ -56,7 +56,7 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
         }
     }
 
-    /** False if nobody is there. */
+    /** Accepts the stream on the server; false if there is no server or handler. */
     @SuppressWarnings("unchecked") // the table is by task code, and a code has one pair of types
     private boolean accept() {
         SimulatedNetwork.Endpoint server = network.find(opener.peer);
@@ -133,7 +133,7 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
             return this == (Object) opener;
         }
 
-        @SuppressWarnings("unchecked") // what one side sends the other hears
+        @SuppressWarnings("unchecked") // one side's send type is the other's receive type
         private Side<T, S> other() {
             return (Side<T, S>) (isOpener() ? accepter : opener);
         }

@@ -1,6 +1,4 @@
-/**
- * A twin of the network: servers in one process whose messages travel through virtual time.
- */
+/** An in-process network on virtual time, for tests. Start with {@link dev.sluice.common.rpc.testing.SimulatedNetwork}. */
 @NullMarked
 package dev.sluice.common.rpc.testing;
 

@@ -7,16 +7,15 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop without a thread: a test runs it, and time moves only when nothing is left to do now.
+ * An event loop on virtual time, driven by the test's thread. The clock advances only when no task is due.
  *
- * <p>Tasks that are due at the same time run in the order in which they were handed over, so that a run is a function of
- * its input. Not safe for use by several threads.
+ * <p>Tasks that are due at the same time run in submission order, so runs are deterministic. Not thread-safe.
  */
 public final class VirtualTime implements EventLoop {
     private static final long WALL_ORIGIN_MS = 1_700_000_000_000L;
 
     private final PriorityQueue<Entry> queue = new PriorityQueue<>();
-    /** Due when they were handed over, oldest first: most tasks are, and so need no place in the heap. */
+    /** A FIFO for tasks without a delay. Most tasks have none, so they can bypass the heap. */
     private final ArrayDeque<Entry> dueAtOnce = new ArrayDeque<>();
 
     private long nowMs;
@@ -60,7 +59,7 @@ public final class VirtualTime implements EventLoop {
         wallStepMs += byMs;
     }
 
-    /** Runs what is due now, and what that makes due now. */
+    /** Runs all tasks that are due now, including those that they submit. */
     public void runDue() {
         advance(0);
     }

@@ -1,6 +1,4 @@
-/**
- * Time for tests: virtual, single-threaded, moved by hand.
- */
+/** Deterministic, single-threaded virtual time for tests. See {@link dev.sluice.common.time.testing.VirtualTime}. */
 @NullMarked
 package dev.sluice.common.time.testing;
 

@@ -33,7 +33,7 @@ public final class TransitionTables {
         return Files.readString(file);
     }
 
-    /** The Javadoc lines {@code  * from  to  events} of a package's page, one for each pair of states. */
+    /** Summarizes a table as the {@code from to events} lines of a package-info, one for each pair of states. */
     public static String inShort(Path file) throws IOException {
         Map<String, Set<String>> events = new LinkedHashMap<>();
         for (String row : Files.readAllLines(file)) {

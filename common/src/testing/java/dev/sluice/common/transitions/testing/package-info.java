@@ -1,4 +1,4 @@
-/** Checks the transition tables of state machines; see {@code TransitionTables}. */
+/** Checks the transition tables of state machines. See {@link dev.sluice.common.transitions.testing.TransitionTables}. */
 @NullMarked
 package dev.sluice.common.transitions.testing;
 
