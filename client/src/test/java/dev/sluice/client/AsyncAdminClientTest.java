@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is promised of every method of the asynchronous administration: it waits for nothing, and fails in one way. */
+/** Checks that every async admin method is non-blocking and reports failures in the same way. */
 @Timeout(60)
 class AsyncAdminClientTest {
     private static final HostPort LEADER = FakeCluster.METAS.get(0);
@@ -56,7 +56,7 @@ class AsyncAdminClientTest {
             new SluiceClient(FakeCluster.METAS, cluster.rpc, ClientOptions.DEFAULTS, time, () -> {});
     private final AsyncAdminClient admin = client.adminAsync();
 
-    /** A method, and a call of it. */
+    /** A method name and a sample invocation. */
     private record Call(String method, Function<AsyncAdminClient, CompletableFuture<?>> start) {
         @Override
         public String toString() {

@@ -277,7 +277,7 @@ class DataOperationsTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // what a caller without these checks may do
+    @SuppressWarnings("NullAway") // simulates a caller without null checks
     void anOperationThatThrowsOrReturnsNothingIsAFailedOutcome() {
         List<Outcome<Void>> outcomes = done(orders.<String, Void>batch(
                 List.of("null key", "null future", "fine"),
@@ -328,7 +328,7 @@ class DataOperationsTest {
         assertFails(put, ErrorCode.ERR_OBJECT_NOT_FOUND, "in 700 ms");
     }
 
-    /** Rows s0 to s(n-1), so many per answer, in the range that is asked for. */
+    /** Serves the requested range of the rows s0 to s(n-1), {@code rowsPerAnswer} at a time. */
     private void serveMultiGetOf(int rows, int rowsPerAnswer) {
         answer(DataRpcs.MULTI_GET, request -> {
             List<String> inside = IntStream.range(0, rows)

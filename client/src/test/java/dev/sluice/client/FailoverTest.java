@@ -121,7 +121,7 @@ class FailoverTest {
         time.advance(100);
         assertThat(put).isCompleted();
 
-        // A leader that was deposed answers with what it knew.
+        // A deposed leader replies with a stale configuration.
         cluster.primaries.put(partition, old);
         cluster.ballots.put(partition, 3L);
         cluster.refuse(successor, ErrorCode.ERR_INVALID_STATE);

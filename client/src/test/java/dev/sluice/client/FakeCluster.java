@@ -50,11 +50,11 @@ final class FakeCluster {
             new HostPort("127.0.0.1", 34801), new HostPort("127.0.0.1", 34802), new HostPort("127.0.0.1", 34803));
 
     final InProcessRpc rpc;
-    /** By partition; null: none now. */
+    /** By partition; null if the partition has no primary. */
     final Map<Integer, @Nullable HostPort> primaries = new HashMap<>();
 
     final Map<Integer, Long> ballots = new HashMap<>();
-    /** What servers answer instead of serving, one per request. */
+    /** The errors that each server returns instead of serving, one per request. */
     final Map<HostPort, List<ErrorCode>> refusals = new HashMap<>();
 
     private final Map<String, Function<?, ?>> answers = new HashMap<>();
@@ -64,7 +64,7 @@ final class FakeCluster {
     private int scansToLose;
     HostPort leader = METAS.get(0);
     boolean namesLeader = true;
-    /** Who is in the meta group, as the leader says. */
+    /** The meta group's members, as the leader reports them. */
     String group = "";
 
     FakeCluster(EventLoop loop) {
@@ -99,17 +99,17 @@ final class FakeCluster {
         refusals.computeIfAbsent(server, key -> new ArrayList<>()).addAll(List.of(errors));
     }
 
-    /** What all replica servers answer to such a request from now on. */
+    /** Sets the reply of all replica servers to this RPC. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void answer(Rpc<Q, R> code, Function<Q, R> answer) {
         answers.put(code.taskCode(), answer);
     }
 
-    /** Scans that were opened are forgotten. */
+    /** Drops all open scan contexts. */
     void loseScans() {
         scans.clear();
     }
 
-    /** So many scans that are gone on with are forgotten before. */
+    /** Makes the next {@code count} scan continuations find their context lost. */
     void loseNextScans(int count) {
         scansToLose = count;
     }
@@ -239,7 +239,7 @@ final class FakeCluster {
         return reply;
     }
 
-    /** A scan that stands at a key. */
+    /** An open scan and its position. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record OpenScan(GetScannerRequest request, byte[] from, boolean inclusive) {}
 
@@ -286,7 +286,7 @@ final class FakeCluster {
             if (!scripted.isEmpty()) {
                 ErrorCode error = scripted.remove(0);
                 if (error == ErrorCode.ERR_TIMEOUT) {
-                    return; // silence
+                    return; // no reply
                 }
                 responder.fail(error);
             } else if (!address.equals(primaries.get(partition))) {

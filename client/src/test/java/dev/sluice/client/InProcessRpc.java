@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 
-/** Servers in this process: requests go straight to their handlers. What no handler answers times out. */
+/** An RPC client that calls in-process handlers directly. Unanswered requests time out. */
 final class InProcessRpc implements RpcClient {
     private static final Caller CALLER = new Caller(new HostPort("127.0.0.1", 1), null, 0);
 
@@ -43,7 +43,7 @@ final class InProcessRpc implements RpcClient {
         servers.remove(address);
     }
 
-    /** The server takes requests, and never answers. */
+    /** Makes the server accept requests but never reply. */
     void silence(HostPort address) {
         silent.add(address);
     }

@@ -80,7 +80,7 @@ class MetaGroupTest {
         assertThat(cluster.rpc.sent).hasSize(2);
     }
 
-    /** A machine that is gone does not refuse connections: nothing comes back. */
+    /** A dead host does not refuse connections; it just never replies. */
     @Test
     void aSilentServerCostsOnlyAMoment() {
         cluster.leader = FakeCluster.METAS.get(2);
@@ -198,7 +198,7 @@ class MetaGroupTest {
         cluster.leader = FakeCluster.METAS.get(1);
         int[] dropped = {0};
         for (HostPort meta : FakeCluster.METAS) {
-            // The leader carries it out, and its answer is lost.
+            // The leader executes the request, but its reply is lost.
             cluster.rpc
                     .server(meta)
                     .on(AdminRpcs.DROP_APP, Access.CLIENTS, (caller, header, request, responder) -> dropped[0]++);

@@ -9,7 +9,7 @@ import net.jqwik.api.lifecycle.BeforeTry;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 
-/** The hook in {@code test-support} reaches a property that does not ask for it. */
+/** The seed hook in {@code test-support} applies to a property test that does not declare it. */
 final class SeededPropertiesTest {
     private static final int TRIES = 5;
 

@@ -119,7 +119,7 @@ class RemoteCommandsTest {
                 .contains("\"start_time\":\"1970-01-01 00:00:00\",\"version\":\"Sluice");
     }
 
-    /** In a checkout too the commit may be unknown: there may be no git, or one that trusts only its owner. */
+    /** The commit may be unknown even in a checkout: git may be missing, or may reject a repository that another user owns. */
     @Test
     void serverInfoTellsBuildsApart() {
         String commit = Files.exists(Path.of("../.git")) ? "[0-9a-f]{40}(-dirty)?|unknown" : "unknown";

@@ -94,7 +94,7 @@ class ConfigTest {
                 .isEqualTo(text);
     }
 
-    /** What stands behind the name, and what the program gets. */
+    /** Each case is the raw value in the file and the parsed result. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '→',

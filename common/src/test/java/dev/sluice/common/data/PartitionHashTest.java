@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Holds the values of the protocol document, section 4.2. */
+/** Checks the values in section 4.2 of the protocol document. */
 class PartitionHashTest {
     @ParameterizedTest
     @CsvSource({

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Holds the values of the protocol document, sections 4.1, 4.5 and 4.6. */
+/** Checks the values in sections 4.1, 4.5 and 4.6 of the protocol document. */
 class StoredValueTest {
     private static final byte[] DATA = "value".getBytes(StandardCharsets.UTF_8);
 

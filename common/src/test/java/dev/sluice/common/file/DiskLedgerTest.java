@@ -89,7 +89,7 @@ class DiskLedgerTest {
         assertThat(ledger.reservedBytes()).isEqualTo(60);
     }
 
-    /** The disk became smaller while the process was down: two that cannot both go on do not keep each other out for ever. */
+    /** Free space shrank while the process was down. Two claims that no longer both fit must not block each other forever. */
     @Test
     void ofTwoThatWerePromisedTooMuchOneGoesOn() throws IOException {
         ledger.restore(A, 60);
@@ -115,7 +115,7 @@ class DiskLedgerTest {
         assertThatThrownBy(() -> ledger.restore(A, -1)).hasMessageContaining("-1");
     }
 
-    /** Whoever was promised room finds it, however writers come, go and begin anew. */
+    /** A writer with a reservation never runs out of space, however other writers start, stop and restart. */
     @Property(tries = 300)
     void nobodyWhoWasPromisedRoomFindsTheDiskFull(@ForAll long seed) throws IOException {
         Random random = new Random(seed);

@@ -15,7 +15,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** What every file system does. */
+/** The contract tests for every file system implementation. */
 abstract class FileSystemContract {
     abstract FileSystem files();
 

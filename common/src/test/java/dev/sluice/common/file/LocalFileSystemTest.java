@@ -15,7 +15,7 @@ final class LocalFileSystemTest extends FileSystemContract {
     @TempDir
     Path directory;
 
-    /** The link would be a second name of the symbolic link, and lead wherever that is changed to. */
+    /** A hard link to a symbolic link would refer to the symbolic link itself, whose target can change. */
     @Test
     void aSymbolicLinkIsNotLinked() throws IOException {
         Files.writeString(directory.resolve("file"), "one");

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What every server answers about itself, over HTTP and as remote commands: both act on the same options. */
+/** Tests the HTTP routes and remote commands that every server has. Both act on the same options. */
 class CommonRoutesTest {
     private static final Option<Integer> SLOTS = Options.integer("replication", "slots")
             .defaultValue(5)
@@ -129,7 +129,7 @@ class CommonRoutesTest {
         assertThat(config.get(SLOTS)).isEqualTo(5);
     }
 
-    /** Headers of browsers: an image of another page, a form of it, the address bar, a page of this server, an image without TLS. */
+    /** Browser headers for a cross-site image, a cross-site form, the address bar, a same-origin page, and an image without TLS. */
     @ParameterizedTest
     @CsvSource({
         "sec-fetch-site, cross-site,          403",
@@ -158,7 +158,7 @@ class CommonRoutesTest {
         assertThat(HttpQuery.parse(false, "/", "", Map.of()).scheme()).isEqualTo("http");
     }
 
-    /** A name of somebody else may lead here; then the browser takes his page for one of this server. */
+    /** DNS rebinding: if a foreign name resolves to this server, the browser treats the foreign page as same-origin. */
     @ParameterizedTest
     @CsvSource({"evil.example:7, 403", "10.0.0.1:7, 200", "localhost:7, 200"})
     void aForeignNameMakesNoPageOneOfThisServer(String host, int status) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What tools choose of {@code /metrics}, and the form in which they get it. */
+/** Tests the filters and the JSON format of {@code /metrics}. */
 class EntityRouteTest {
     private final Metrics metrics = new Metrics();
     private final EntityRoute route = new EntityRoute(

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** HTTP beside RPC on one port, asked by the client of the JDK and by sockets that send what they should not. */
+/** Tests HTTP on the RPC port, with the JDK's client and with raw sockets that send invalid input. */
 @Timeout(60)
 class HttpServiceTest {
     private static final HttpLimits SMALL = new HttpLimits(200, 400, 1000, 3, 30_000, 60_000);
@@ -212,7 +212,7 @@ class HttpServiceTest {
             for (int round = 0; round < 2; round++) {
                 for (String piece : pieces.split("\\|", -1)) {
                     socket.send(piece);
-                    // A round trip on another connection: the piece was read alone.
+                    // A round trip on another connection ensures that the fragment was read on its own.
                     assertThat(get("/hello").statusCode()).isEqualTo(200);
                 }
                 assertThat(socket.receive()).containsAnyOf("hello {}", "[\"body\"]");

@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.net.Socket;
 import java.net.SocketException;
 
-/** A client of bytes, for what no decent HTTP client would send. */
+/** A raw socket client, for requests that a normal HTTP client would not send. */
 final class HttpSocket implements AutoCloseable {
     private final Socket socket;
 
@@ -23,7 +23,7 @@ final class HttpSocket implements AutoCloseable {
         try {
             socket.getOutputStream().write(text.getBytes(ISO_8859_1));
         } catch (SocketException e) {
-            // closed already: what was said before that is read below
+            // already closed; any earlier response can still be read
         }
         return this;
     }

@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
  */
 class DecoderFuzzTest {
     private static final RpcLimits LIMITS = new RpcLimits(64 << 10, 4 << 20, 1 << 20, 100, 1000);
-    /** The smallest element of a container is a byte on the wire and an object of some words here. */
+    /** The smallest container element is one byte on the wire but a whole object in memory. */
     private static final long BYTES_PER_BYTE_MAX = 512;
 
-    /** A pool of buffers grows by megabytes at a time. */
+    /** The allowance for the buffer pool, which grows by megabytes at a time. */
     private static final long BYTES_FREE = 16 << 20;
 
     private final long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
@@ -58,7 +58,7 @@ class DecoderFuzzTest {
             frames++;
             feed(bytes);
             answered += takeReplies();
-            // What was cut short waits for more: a new connection for the next bytes, most of the time.
+            // A truncated frame waits for more bytes, so usually continue on a new connection.
             if (!channel.isActive() || random.nextInt(3) > 0) {
                 closed += channel.isActive() ? 0 : 1;
                 channel.finishAndReleaseAll();
@@ -89,7 +89,7 @@ class DecoderFuzzTest {
         channel.finishAndReleaseAll();
     }
 
-    /** Classes are loaded once, and that is not what memory is measured for. */
+    /** Loads the classes first, so that class loading is not counted as allocation. */
     private void warmUp(List<Rpc<?, ?>> rpcs) throws TException {
         for (Rpc<?, ?> rpc : rpcs) {
             for (int i = 0; i < 5; i++) {

@@ -22,7 +22,7 @@ import net.jqwik.api.constraints.Size;
 import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 
-/** What is written is read again, and whatever else is read is refused in an orderly way. */
+/** Frames survive a round trip, and any other input is rejected cleanly. */
 class FramePropertiesTest {
     private static final int FRAME_MAX = 1 << 20;
 

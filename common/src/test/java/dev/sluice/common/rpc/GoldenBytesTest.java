@@ -29,7 +29,7 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 import org.junit.jupiter.api.Test;
 
-/** Holds the worked examples of the protocol document, section 1.8, byte for byte in both directions. */
+/** Checks the worked examples in section 1.8 of the protocol document, byte for byte in both directions. */
 class GoldenBytesTest {
     private static final int FRAME_MAX = 1 << 20;
     private static final byte[] KEY = StoredKey.of(utf8("hash_key"), utf8("sort_key"));

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What servers say to each other: who is let in, and streams. */
+/** Tests the hello handshake and streams between servers. */
 class HelloAndStreamTest {
     private static final HostPort ALICE = new HostPort("127.0.0.1", 34801);
     private static final LearnEndRequest ENDED = new LearnEndRequest(Wire.gpid(new Gpid(1, 0)), 7);
@@ -50,7 +50,7 @@ class HelloAndStreamTest {
     /** The server's side of a stream. */
     private record Accepted(Caller caller, RpcStream<NodeStreamDown> stream, Heard<NodeStreamUp> heard) {}
 
-    /** Writes down what a side hears. */
+    /** Records the events of one end of a stream. */
     private static final class Heard<T> implements RpcStream.Listener<T> {
         private final List<T> frames = new CopyOnWriteArrayList<>();
         private final List<String> closed = new CopyOnWriteArrayList<>();
@@ -149,13 +149,13 @@ class HelloAndStreamTest {
         assertThat(learnEnd().join()).isNotNull();
     }
 
-    /** What this server writes; what the other one writes, and reads; whether they talk. */
+    /** Each case is the version that this server writes, the peer's written and newest versions, and whether they are compatible. */
     @ParameterizedTest
     @CsvSource({
-        "1, 1, 0, true", // the first release says no more than that
+        "1, 1, 0, true", // the first release reports no newest version
         "1, 1, 2, true",
         "2, 2, 2, true",
-        "2, 1, 2, true", // it has not heard yet that the format was raised
+        "2, 1, 2, true", // the peer has not yet learned that the version was raised
         "1, 2, 3, true",
         "2, 1, 0, false",
         "2, 1, 1, false",
@@ -210,7 +210,7 @@ class HelloAndStreamTest {
         Heard<NodeStreamDown> down = new Heard<>();
         RpcStream<NodeStreamUp> up = client.openStream(server.address(), InternalRpcs.NODE_STREAM, down);
         for (int i = 0; i < 1000; i++) {
-            up.send(beat(i)); // the first before the connection stands
+            up.send(beat(i)); // the first is sent before the connection is ready
         }
         Accepted side = takeAccepted();
         for (int i = 0; i < 1000; i++) {

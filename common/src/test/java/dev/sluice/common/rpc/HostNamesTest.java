@@ -57,7 +57,7 @@ class HostNamesTest {
         assertThat(found.cause()).isInstanceOf(UnknownHostException.class).hasMessageContaining("nobody.example");
     }
 
-    /** On the loop, as a connection does. */
+    /** Resolves on the event loop, as a connection does. */
     private Future<InetSocketAddress> resolve(HostNames names, String host) throws Exception {
         CompletableFuture<Future<InetSocketAddress>> begun = new CompletableFuture<>();
         loop.execute(

@@ -198,7 +198,7 @@ class NettyRpcTest {
             silent.accept();
             CompletableFuture<ReadResponse> next =
                     client.call(target, DataRpcs.GET, RequestHeader.toPartition(new Gpid(1, 0), 200, 0), key(1));
-            silent.accept(); // a second connection: the first was given up
+            silent.accept(); // a second connection: the first was closed
             assertThat(errorOf(next)).isEqualTo(ErrorCode.ERR_TIMEOUT);
         }
     }
@@ -209,7 +209,7 @@ class NettyRpcTest {
             HostPort target = new HostPort("127.0.0.1", liar.getLocalPort());
             CompletableFuture<ReadResponse> asked = client.call(target, DataRpcs.GET, HEADER, key(1));
             try (java.net.Socket accepted = liar.accept()) {
-                // Only then does the request wait for a reply of this connection.
+                // Read first, so that the request is pending on this connection.
                 assertThat(accepted.getInputStream().read()).isNotNegative();
                 accepted.getOutputStream().write(new byte[] {0x7f, 0, 0, 0, 1, 2, 3, 4});
                 assertThat(errorOf(asked)).isEqualTo(ErrorCode.ERR_NETWORK_FAILURE);

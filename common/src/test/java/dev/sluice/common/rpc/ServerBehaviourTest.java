@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Holds section 1.7 of the protocol document, over real sockets. */
+/** Checks section 1.7 of the protocol document over real sockets. */
 class ServerBehaviourTest {
     private static final RequestHeader TO_PARTITION = RequestHeader.toPartition(new Gpid(2, 5), 1000, 0);
     private static final int FRAME_MAX = 1 << 20;
@@ -60,7 +60,7 @@ class ServerBehaviourTest {
                 })
                 .on(AdminRpcs.REMOTE_COMMAND, Access.CLIENTS, (caller, header, command, responder) -> {
                     responder.reply(WireString.of(command.getCmd() + command.getArguments()));
-                    responder.fail(ErrorCode.ERR_UNKNOWN); // a second answer goes nowhere
+                    responder.fail(ErrorCode.ERR_UNKNOWN); // a second answer is ignored
                 })
                 .onOneWay(DataRpcs.CLEAR_SCANNER, Access.CLIENTS, (caller, header, id, responder) -> {
                     responder.reply(new dev.sluice.wire.WireNothing());

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who may do what. */
+/** Tests the authorization rules. */
 class AccessRulesTest {
     private static final AccessRules RULES =
             new AccessRules(true, Set.of("node"), Set.of("root"), Set.of("olga"), Set.of("oscar"), false, 10);

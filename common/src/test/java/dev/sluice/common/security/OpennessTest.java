@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** When a server says at its start that it is open to everybody. */
+/** Tests when a server warns at startup that it is open to everyone. */
 class OpennessTest {
     private static final TlsPort WITHOUT_CERTIFICATES = new TlsPort(null, true, true, false);
     private static final TlsPort WITH_CERTIFICATES = new TlsPort(null, true, true, true);
