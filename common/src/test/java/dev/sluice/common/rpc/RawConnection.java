@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.apache.thrift.TException;
 
-/** A client of bytes: sends what no decent client would. */
+/** A raw socket client, for bytes that a normal client would not send. */
 final class RawConnection implements AutoCloseable {
     private final Socket socket;
 
@@ -27,7 +27,7 @@ final class RawConnection implements AutoCloseable {
         return this;
     }
 
-    /** The whole bytes of the next reply. */
+    /** Returns the next complete reply frame. */
     byte[] receive() throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         int length = in.readInt();
@@ -40,14 +40,14 @@ final class RawConnection implements AutoCloseable {
         return Objects.requireNonNull(ReplyFrame.read(Unpooled.wrappedBuffer(receive()), 1 << 26));
     }
 
-    /** True once the server has closed the connection; false if it says or keeps silent about something else. */
+    /** True if the server closes the connection; false if it sends data or stays silent. */
     boolean isClosedByServer() throws IOException {
         try {
             return socket.getInputStream().read() < 0;
         } catch (java.net.SocketTimeoutException e) {
             return false;
         } catch (java.net.SocketException e) {
-            return true; // reset, because we had sent more than it wanted to read
+            return true; // reset, because the server closed with unread input
         }
     }
 
