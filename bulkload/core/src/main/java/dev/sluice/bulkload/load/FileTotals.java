@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.load;
 
 /**
- * How much a replica's part of a load is, as its manifest says.
+ * The size of one partition's share of a load, according to its manifest.
  *
- * @param digest of the manifest
+ * @param digest digest of the manifest
  */
 public record FileTotals(String digest, int files, long bytes) {
-    /** Before the manifest was read. */
+    /** Placeholder until the manifest has been read. */
     public static final FileTotals UNKNOWN = new FileTotals("", 0, 0);
 }

@@ -3,13 +3,13 @@ package dev.sluice.bulkload.load;
 import dev.sluice.common.ErrorCode;
 
 /**
- * Why a load failed.
+ * The reason a load failed.
  *
- * @param code what clients see
- * @param message file, replica and reason
+ * @param code error code returned to clients
+ * @param message names the file, the replica and the cause
  */
 public record LoadError(ErrorCode code, String message) {
-    /** The same, found by that replica. */
+    /** Returns this error prefixed with the replica that detected it. */
     public LoadError at(String replica) {
         return new LoadError(code, replica + ": " + message);
     }

@@ -6,21 +6,21 @@ import dev.sluice.wire.internal.LoadGoal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wanted of a partition's replicas in a load: all of it, so that it does not matter which orders came before. The meta
- * leader makes it, the primary hands it on, and each replica follows it.
+ * The desired load state of a partition's replicas. An order is complete, so earlier orders do not matter. The meta leader creates it, the
+ * primary forwards it, and each replica executes it.
  *
- * @param loadId 0 with CLEAN_UP: of any load
- * @param goal what to do
+ * @param loadId 0 with CLEAN_UP means any load
+ * @param goal the state to reach
  * @param provider name of a {@code [block_service.<name>]} section
- * @param partitionPath below the provider's root
- * @param manifestDigest pinned
+ * @param partitionPath relative to the provider's root
+ * @param manifestDigest the digest pinned by the meta leader
  * @param mode a {@link LoadMode}, as a number
- * @param epoch with PUBLISH
- * @param partitionCount of the app
+ * @param epoch epoch of the publish; set with PUBLISH
+ * @param partitionCount partition count of the app
  * @param verify full, checksum or size
- * @param verifier the member that runs the full checks for all; null if each does
- * @param priority of those that wait for a download slot of the node, a higher one goes first
- * @param isTurn with PUBLISH: the partition may publish now, no other is to do so first
+ * @param verifier the member that runs the full checks for the group; null if each member runs them
+ * @param priority higher priorities get a download slot of the node first
+ * @param isTurn with PUBLISH: the partition may publish now and need not wait for other partitions
  */
 public record LoadOrder(
         long loadId,
@@ -35,31 +35,30 @@ public record LoadOrder(
         @Nullable HostPort verifier,
         int priority,
         boolean isTurn) {
-    /** Have nothing of any load. */
+    /** Orders the cleanup of all loads. */
     public static final LoadOrder NOTHING = cleanUp(0);
 
-    /** Have nothing of that load, nor of one before it. */
+    /** Orders the cleanup of the given load and all earlier loads. */
     public static LoadOrder cleanUp(long loadId) {
         return new LoadOrder(loadId, LoadGoal.CLEAN_UP, "", "", "", 0, 0, 0, "", null, 0, true);
     }
 
-    /** As it is for one of the replicas: what another checks for all, it need not check itself. */
+    /** Specializes the order for one replica, which skips the full checks if another member runs them for the group. */
     public LoadOrder forMember(HostPort self) {
         boolean byAnother = hasFullChecks() && verifier != null && !verifier.equals(self);
         return with(goal, byAnother ? LoadPlan.VERIFY_SIZE : verify, hasFullChecks() ? verifier : null, isTurn);
     }
 
-    /** Of an order as it is for one of the replicas: every block and every row is looked at, here or by another member. */
+    /** For a per-replica order: whether this or another member verifies every block and row. */
     public boolean isCheckedInFull() {
         return hasFullChecks() || verifier != null;
     }
 
-    /** The same of that load, but with another goal. */
     public LoadOrder withGoal(LoadGoal other) {
         return with(other, verify, verifier, isTurn);
     }
 
-    /** The same, but other partitions are to publish first. */
+    /** Returns a copy that makes the partition wait until other partitions have published. */
     public LoadOrder awaitingTurn() {
         return with(goal, verify, verifier, false);
     }
@@ -80,32 +79,31 @@ public record LoadOrder(
                 newIsTurn);
     }
 
-    /** What to do, for the log. */
+    /** The name of the goal, for logging. */
     public String word() {
         return goal.name();
     }
 
-    /** It is of a load before that one. An order of no load is never old. */
+    /** Whether this order belongs to an earlier load. An order with load id 0 is never stale. */
     public boolean isOlderThan(long otherLoadId) {
         return loadId != 0 && loadId < otherLoadId;
     }
 
-    /** True if there is nothing to fetch: a generation that was kept is current again. */
+    /** Whether the load returns to a retained generation, so that nothing is downloaded. */
     public boolean isRollback() {
         return mode == LoadMode.ROLLBACK.getValue();
     }
 
-    /** Every block and every row is to be looked at. */
+    /** Whether every block and row must be verified. */
     public boolean hasFullChecks() {
         return verify.equals(LoadPlan.VERIFY_FULL);
     }
 
-    /** There is to be nothing of the load. */
     public boolean cleansUp() {
         return goal == LoadGoal.CLEAN_UP;
     }
 
-    /** All files are to be there. */
+    /** Whether the goal requires all files to be staged. */
     public boolean wantsStaged() {
         return goal == LoadGoal.DOWNLOAD || goal == LoadGoal.PUBLISH;
     }

@@ -3,16 +3,15 @@ package dev.sluice.bulkload.load;
 import dev.sluice.wire.bulkload.LoadMode;
 
 /**
- * What was decided when a load was started, and holds to its end.
+ * The parameters of a load, fixed when it starts.
  *
- * @param loadId greater than that of every load before it
+ * @param loadId greater than the id of every earlier load
  * @param mode a {@link LoadMode}, as a number
- * @param rollbackTo with ROLLBACK, which has no source: the generation that is to be current again; else 0
+ * @param rollbackTo the generation to return to in mode ROLLBACK, which has no source; otherwise 0
  * @param verify full, checksum or size
- * @param minReplicaCount members that a partition needs to go on
- * @param priority from {@link #PRIORITY_MIN} to {@link #PRIORITY_MAX}: of those that wait for a download slot of a node, a
- *     higher one goes first
- * @param startedAtMs since 1970
+ * @param minReplicaCount the number of members a partition needs to make progress
+ * @param priority from {@link #PRIORITY_MIN} to {@link #PRIORITY_MAX}; higher priorities get a download slot of a node first
+ * @param startedAtMs Unix time
  */
 public record LoadPlan(
         long loadId,
@@ -24,7 +23,7 @@ public record LoadPlan(
         int minReplicaCount,
         int priority,
         long startedAtMs) {
-    /** The lowest priority; what is not said is 0. */
+    /** The lowest priority. The default is 0. */
     public static final int PRIORITY_MIN = -9;
 
     /** The highest priority. */
@@ -33,13 +32,13 @@ public record LoadPlan(
     /** The checks that read every block of every file. */
     public static final String VERIFY_FULL = "full";
 
-    /** Without the full checks: sizes and checksums only. */
+    /** Verifies only sizes and checksums. */
     public static final String VERIFY_CHECKSUM = "checksum";
 
-    /** Sizes only. */
+    /** Verifies only sizes. */
     static final String VERIFY_SIZE = "size";
 
-    /** True if no rows are loaded: a generation that was kept is current again. */
+    /** Whether the load returns to a retained generation instead of importing rows. */
     public boolean isRollback() {
         return mode == LoadMode.ROLLBACK.getValue();
     }

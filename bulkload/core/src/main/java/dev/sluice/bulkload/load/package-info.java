@@ -1,8 +1,8 @@
 /**
- * What all who decide in a bulk load speak of: the plan of a load, its source, and the order for a replica.
+ * Value types shared by the bulk load state machines. Start with {@link dev.sluice.bulkload.load.LoadOrder}.
  *
- * <p>Each who decides has a room: {@code app} the meta leader, {@code group} a primary for its group, {@code member} the single
- * replica. Nothing in them does I/O, starts a thread or reads a clock; the drivers live with the servers.
+ * <p>The state machines are in {@code app} (meta leader), {@code group} (primary) and {@code member} (single replica). They do no I/O,
+ * start no threads and read no clock; their drivers are in the server modules.
  */
 @NullMarked
 package dev.sluice.bulkload.load;

@@ -4,27 +4,27 @@ import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.common.ErrorCode;
 
 /**
- * Something that an app's load hears of.
+ * An input to the state machine of an app's load.
  *
- * @param epoch of a publish, else 0
- * @param error of a failure, and why a cancel came; else without meaning
+ * @param epoch epoch of a publish; otherwise 0
+ * @param error cause of a failure or cancellation; otherwise unused
  */
 public record AppEvent(Kind kind, long epoch, LoadError error) {
     private static final LoadError NONE = new LoadError(ErrorCode.ERR_OK, "");
 
-    /** What happened. */
+    /** The event type. */
     public enum Kind {
-        /** An operator asks to stop work and keep what is verified. */
+        /** An operator pauses the load. Verified files are kept. */
         PAUSE,
-        /** An operator asks to go on after a pause. */
+        /** An operator resumes a paused load. */
         RESTART,
-        /** An operator asks to give up. */
+        /** An operator cancels the load. */
         CANCEL,
-        /** An operator insists on giving up. */
+        /** An operator cancels the load with the force flag. */
         FORCE_CANCEL,
         /** Every member of every partition is staged. */
         ALL_STAGED,
-        /** A partition that was staged is not any more: it has a new member. */
+        /** A staged partition gained a new member and is no longer staged. */
         STEPPED_BACK,
         /** The leader is ready to make the load visible. */
         PUBLISH,
@@ -34,7 +34,7 @@ public record AppEvent(Kind kind, long epoch, LoadError error) {
         SOURCE_FAILED,
         /** Every live member has stopped. */
         ALL_PAUSED,
-        /** No live member has anything of the load. */
+        /** Every live member has cleaned up the load. */
         ALL_CLEAN,
         /** The app was dropped. */
         APP_DROPPED

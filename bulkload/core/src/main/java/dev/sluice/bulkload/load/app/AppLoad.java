@@ -21,24 +21,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One load of one app, as the journal knows it: a value that never changes.
+ * The journaled state of one load of one app. Immutable.
  *
- * <p>{@code decide…} says which changes a command or the replicas' reports lead to, and changes nothing; {@link #replay}
- * gives the load after a change. The load knows the configuration of its partitions, which the meta state replays into it
- * in the same step in which it changes: so whether all members of all partitions are staged is always said of the current
- * members, and a publish that is decided on it is right.
+ * <p>The {@code decide…} methods return the changes that a command or the replicas' reports cause, without side effects; {@link #replay}
+ * applies a change. The meta state replays every partition configuration change into the load atomically. "All members are staged"
+ * therefore always refers to the current members, which makes it a safe condition for the publish.
  *
- * @param partitions by index
+ * @param partitions by partition index
  */
 public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partitions) {
-    /** Manifests of one record, which has to fit into an entry of the journal. */
+    /** Maximum manifest pins per record, so that the record fits into a journal entry. */
     private static final int PINS_MAX = 10_000;
 
     public AppLoad {
         partitions = List.copyOf(partitions);
     }
 
-    /** A load that begins. */
+    /** Returns the initial state of a load. */
     public static AppLoad start(LoadPlan plan, List<PartitionLoad> partitions) {
         return new AppLoad(
                 plan,
@@ -50,7 +49,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
                         : partitions);
     }
 
-    /** A rollback reads no manifests: what every member is to have is the generation. */
+    /** A rollback reads no manifests, so it pins the generation that every member must have. */
     private static ManifestPin generationPin(LoadPlan plan) {
         return new ManifestPin(Long.toString(plan.rollbackTo()), 0, 0, true);
     }
@@ -59,24 +58,24 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return new AppLoad(plan, newPhase, newPartitions);
     }
 
-    /** The load after a change. */
+    /** Returns the load with the change applied. */
     public AppLoad replay(LoadChange change) {
         return change.replayOn(this).settled();
     }
 
-    /** The load after a partition got another configuration. */
+    /** Returns the load after a partition's configuration has changed. */
     public AppLoad configured(int index, Ballot ballot, @Nullable HostPort primary, List<HostPort> members) {
         List<PartitionLoad> next = new ArrayList<>(partitions);
         next.set(index, partitions.get(index).configured(ballot, primary, members));
         return with(phase, next).settled();
     }
 
-    /** The load after its app was dropped: before publish it is given up, after publish it rests. */
+    /** Returns the load after its app was dropped: canceled if not yet published, otherwise unchanged. */
     public AppLoad appDropped() {
         return moved(AppEvent.of(AppEvent.Kind.APP_DROPPED));
     }
 
-    /** Whether all is staged follows from the partitions; the phase says so too. */
+    /** Moves between Downloading and Downloaded so that the phase matches the staging state of the partitions. */
     private AppLoad settled() {
         if (phase instanceof Downloading && allStaged()) {
             return moved(AppEvent.of(AppEvent.Kind.ALL_STAGED));
@@ -100,7 +99,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return partitions.stream().allMatch(partition -> partition.isStaged(plan.minReplicaCount()));
     }
 
-    /** True once every partition's manifest was read: the last one is pinned last. */
+    /** True once all manifests are pinned. The last partition is pinned last. */
     public boolean isPinned() {
         return !partitions.isEmpty() && partitions.get(partitions.size() - 1).pin() != null;
     }
@@ -110,7 +109,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return phase instanceof Downloading && !isPinned();
     }
 
-    /** What is wanted of the replicas of a partition. */
+    /** Returns the order for the replicas of a partition. */
     public LoadOrder order(int index) {
         PartitionLoad partition = partitions.get(index);
         ManifestPin pin = partition.pin();
@@ -130,7 +129,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
                 true);
     }
 
-    /** An operator's pause, restart or cancel; {@code appName} is for the hint. */
+    /** Handles an operator's pause, restart or cancel. {@code appName} is used in the refusal message. */
     public Verdict decide(AppEvent.Kind control, String appName) {
         Ruling ruling = phase.on(AppEvent.of(control));
         if (ruling instanceof Ruling.Go go) {
@@ -150,10 +149,10 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     /**
-     * All manifests were read for the load of that id. What they say is recorded from this partition on, as much as one record
-     * has room for; with what is {@link #nextToPin} this is to be asked again.
+     * Pins the manifests read for the given load, starting at partition {@code from}, as many as fit into one record. The caller repeats
+     * the call from {@link #nextToPin} for the rest.
      *
-     * @param format that the journal is written in
+     * @param format the format version in which the journal is written
      */
     public List<LoadChange> decideManifests(long ofLoadId, List<ManifestPin> pins, int from, int format) {
         if (ofLoadId != loadId() || !needsManifests() || pins.size() != partitions.size()) {
@@ -165,26 +164,26 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return List.of(new SomeManifestsPinned(from, pins.subList(from, nextToPin(from, pins.size()))));
     }
 
-    /** The first partition that is not in the record from that one on; as many as there are if it was the last record. */
+    /** Returns the first partition after the record that starts at {@code from}, or the partition count after the last record. */
     public static int nextToPin(int from, int partitions) {
         return Math.min(from + PINS_MAX, partitions);
     }
 
-    /** The file set of the load of that id cannot be loaded. */
+    /** Fails the given load because its file set cannot be loaded. */
     public List<LoadChange> decideFailed(long ofLoadId, LoadError error) {
         return ofLoadId == loadId() ? moveBy(AppEvent.sourceFailed(error)) : List.of();
     }
 
-    /** Makes the load visible, if all is staged. */
+    /** Publishes the load if all partitions are staged. */
     public List<LoadChange> decidePublish(long epoch) {
         return allStaged() ? moveBy(AppEvent.publish(epoch)) : List.of();
     }
 
     /**
-     * What follows by itself: from the replicas' reports, or, once all is staged, the publish. No change of a configuration can come
-     * between, as it is decided on the state that it changes.
+     * Returns the changes that need no command: those caused by reports or, once everything is staged, the publish. No configuration change
+     * can intervene, because the decision is applied to the state on which it was made.
      *
-     * @param epoch of the publish, if there is one
+     * @param epoch the epoch to use if the load is published
      */
     public List<LoadChange> whatFollows(LoadReports reports, Predicate<HostPort> live, long epoch) {
         List<LoadChange> changes = decide(reports, live);
@@ -192,9 +191,9 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     /**
-     * What the replicas' reports lead to.
+     * Returns the changes caused by the replicas' reports.
      *
-     * @param live nodes that are not dead; others are not waited for where that is right
+     * @param live tests whether a node is alive; pause and cleanup do not wait for dead nodes
      */
     public List<LoadChange> decide(LoadReports reports, Predicate<HostPort> live) {
         if (!phase.isLoading()) {
@@ -235,7 +234,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return phase.on(event) instanceof Ruling.Go go ? List.of(new Moved(go.next())) : List.of();
     }
 
-    /** Whether a learner may become a member: after publish only one that has what the load needs. */
+    /** Whether a learner may become a member. While the load is being published, the learner must have staged it. */
     public boolean mayBecomeMember(int index, HostPort learner, LoadReports reports) {
         if (!(phase instanceof AppPhase.Ingesting)) {
             return true;
@@ -244,7 +243,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
         return report != null && report.loadId() == loadId() && report.isReadyToPublish();
     }
 
-    /** Refusal of a start while this load is under way; null if another may be started. */
+    /** Returns the refusal of a new load while this load is in progress, or null if a new load may start. */
     public @Nullable Verdict refuseStart(String appName) {
         return phase.isLoading()
                 ? Verdict.refuse(ErrorCode.ERR_BUSY, "app(" + appName + ") is already executing bulk load")

@@ -8,10 +8,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.internal.LoadGoal;
 
-/**
- * Where an app's load stands. {@link #on} says what each event means in each phase; {@code transitions-app.txt} has it all
- * as a table.
- */
+/** The phase of an app's load. {@link #on} defines the transitions, and {@code transitions-app.txt} lists them as a table. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "phase")
 @JsonSubTypes({
     @JsonSubTypes.Type(AppPhase.Downloading.class),
@@ -23,31 +20,31 @@ import dev.sluice.wire.internal.LoadGoal;
     @JsonSubTypes.Type(AppPhase.Ended.class),
 })
 public sealed interface AppPhase {
-    /** What clients see. */
+    /** The status reported to clients. */
     BulkLoadStatus status();
 
-    /** What every partition is to do. */
+    /** The goal of every partition in this phase. */
     LoadGoal goal();
 
-    /** What the event means here. */
+    /** Returns the transition for an event in this phase. */
     Ruling on(AppEvent event);
 
-    /** False once only the result is left. */
+    /** False once the load has ended and only its result remains. */
     default boolean isLoading() {
         return true;
     }
 
-    /** The epoch of the app that the publish is; 0 before publish, and if there was none. */
+    /** The epoch of the publish; 0 if the load has not been published. */
     default long epoch() {
         return 0;
     }
 
-    /** True from the moment when reads may have seen the load: from there on it only goes forward. */
+    /** True once reads may have seen the load's rows. From then on the load cannot be canceled or fail. */
     default boolean isPublished() {
         return epoch() > 0;
     }
 
-    /** Replicas bring themselves to staged. */
+    /** Replicas are downloading and verifying files. */
     @JsonTypeName("downloading")
     record Downloading() implements AppPhase {
         @Override
@@ -102,9 +99,9 @@ public sealed interface AppPhase {
     }
 
     /**
-     * The load is visible, or becomes so in each partition; it only goes forward.
+     * The partitions are making the rows visible. The load can no longer be canceled or fail.
      *
-     * @param epoch of the app that the publish is
+     * @param epoch epoch of the publish
      */
     @JsonTypeName("ingesting")
     record Ingesting(long epoch) implements AppPhase {
@@ -130,7 +127,7 @@ public sealed interface AppPhase {
         }
     }
 
-    /** Replicas stop work and keep what is verified. */
+    /** Replicas are stopping their work. Verified files are kept. */
     @JsonTypeName("pausing")
     record Pausing() implements AppPhase {
         @Override
@@ -156,7 +153,7 @@ public sealed interface AppPhase {
         }
     }
 
-    /** Nobody works on the load; what is verified is kept. */
+    /** No replica is working on the load. Verified files are kept. */
     @JsonTypeName("paused")
     record Paused() implements AppPhase {
         @Override
@@ -183,11 +180,11 @@ public sealed interface AppPhase {
     }
 
     /**
-     * The result is certain; replicas give up what they hold of the load.
+     * The result is final, and replicas are deleting their files of the load.
      *
      * @param result SUCCEED, FAILED or CANCELED
-     * @param reason why it was not SUCCEED
-     * @param epoch of the publish, 0 if there was none
+     * @param reason cause of the failure or cancellation
+     * @param epoch epoch of the publish; 0 if there was none
      */
     @JsonTypeName("cleaning_up")
     record CleaningUp(BulkLoadStatus result, LoadError reason, long epoch) implements AppPhase {
@@ -221,7 +218,7 @@ public sealed interface AppPhase {
             return switch (event.kind()) {
                 case ALL_CLEAN -> Ruling.go(new Ended(result, reason, epoch));
                 case CANCEL -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, isPublished() ? PUBLISHED : "");
-                // It is being given up already.
+                // The load is already being aborted.
                 case FORCE_CANCEL ->
                     isPublished() ? Ruling.refuse(ErrorCode.ERR_INVALID_STATE, PUBLISHED) : Ruling.stay();
                 case PAUSE, RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
@@ -232,11 +229,11 @@ public sealed interface AppPhase {
     }
 
     /**
-     * Not loading; the result is kept until the next start or a clear.
+     * The load is over. Its result is kept until it is cleared or the next load starts.
      *
      * @param result SUCCEED, FAILED or CANCELED
-     * @param reason why it was not SUCCEED
-     * @param epoch of the publish, 0 if there was none
+     * @param reason cause of the failure or cancellation
+     * @param epoch epoch of the publish; 0 if there was none
      */
     @JsonTypeName("ended")
     record Ended(BulkLoadStatus result, LoadError reason, long epoch) implements AppPhase {

@@ -9,7 +9,7 @@ import dev.sluice.common.rpc.Formats;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A fact about a load, as it stands in the journal. */
+/** A journaled state change of a load. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "change")
 @JsonSubTypes({
     @JsonSubTypes.Type(LoadChange.ManifestsPinned.class),
@@ -18,15 +18,15 @@ import java.util.List;
     @JsonSubTypes.Type(LoadChange.Moved.class),
 })
 public sealed interface LoadChange {
-    /** Returns the load after this. */
+    /** Returns the load with this change applied. */
     AppLoad replayOn(AppLoad load);
 
-    /** The format version that brought it. */
+    /** The format version that introduced this change type. */
     default int since() {
         return Formats.FIRST;
     }
 
-    /** All manifests were read, and this is what they said; by partition index. */
+    /** Pins the manifests of all partitions, by partition index. */
     @JsonTypeName("manifests_pinned")
     record ManifestsPinned(List<ManifestPin> pins) implements LoadChange {
         public ManifestsPinned {
@@ -44,8 +44,8 @@ public sealed interface LoadChange {
     }
 
     /**
-     * What the manifests of some partitions said, of more than one record has room for. They come from the first partition to the
-     * last: once that has its pin, all have theirs, of one reading.
+     * Pins a range of manifests when they do not all fit into one record. Ranges are journaled in partition order: once the last partition
+     * is pinned, all are, and all pins come from the same read.
      */
     @JsonTypeName("some_manifests_pinned")
     record SomeManifestsPinned(int first, List<ManifestPin> pins) implements LoadChange {
@@ -90,14 +90,14 @@ public sealed interface LoadChange {
         }
     }
 
-    /** One partition, the ballot of the configuration, and its members: all of them staged. */
+    /** A partition whose members under the given ballot are all staged. */
     record StagedPartition(int index, Ballot ballot, List<HostPort> members) {
         public StagedPartition {
             members = List.copyOf(members);
         }
     }
 
-    /** The load is in another phase. */
+    /** A phase transition. */
     @JsonTypeName("moved")
     record Moved(AppPhase to) implements LoadChange {
         @Override

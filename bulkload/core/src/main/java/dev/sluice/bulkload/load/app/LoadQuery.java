@@ -27,9 +27,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What a query is answered: in the words of the client protocol, and for each replica why it is not further. */
+/** Builds the response to a client's bulk load status query, including what each replica is waiting for. */
 public final class LoadQuery {
-    /** Partitions that the hint speaks of one by one; of the others it gives the number. */
+    /** Maximum number of partitions that the hint lists individually. The rest are only counted. */
     private static final int HINT_PARTITIONS_MAX = 16;
 
     private final String appName;
@@ -39,9 +39,9 @@ public final class LoadQuery {
     private final Function<Gpid, Map<HostPort, Long>> keptForMs;
 
     /**
-     * @param live nodes that are not dead
-     * @param mayPublish partitions whose turn to publish has come, see {@link PublishTurns}
-     * @param keptForMs nodes that may come back to a partition, and how long from now no other takes their places
+     * @param live tests whether a node is alive
+     * @param mayPublish tests whether it is a partition's turn to publish, see {@link PublishTurns}
+     * @param keptForMs the nodes that may rejoin a partition, with the time left until their replicas are reassigned
      */
     public LoadQuery(
             String appName,
@@ -56,7 +56,7 @@ public final class LoadQuery {
         this.keptForMs = keptForMs;
     }
 
-    /** Of an app that has no load, nor the result of one. */
+    /** Returns the response for an app with neither a load nor a load result. */
     public QueryBulkLoadResponse withoutLoad(int partitionCount) {
         QueryBulkLoadResponse answer = answer(BulkLoadStatus.BLS_INVALID, false);
         for (int index = 0; index < partitionCount; index++) {
@@ -67,7 +67,7 @@ public final class LoadQuery {
         return answer;
     }
 
-    /** Of a load under way, or the result of the last one. */
+    /** Returns the response for a load that is in progress or has ended. */
     public QueryBulkLoadResponse of(AppLoad load, LoadReports reports) {
         AppPhase phase = load.phase();
         QueryBulkLoadResponse answer = answer(phase.status(), phase.isLoading());
@@ -138,7 +138,7 @@ public final class LoadQuery {
         Map<WireAddress, PartitionBulkLoadState> states = new HashMap<>();
         PartitionLoad partition = load.partitions().get(index);
         reports.of(index).forEach((member, report) -> {
-            // Learners are not replicas of the partition yet: the hint speaks of them.
+            // Learners are not members yet, so they appear only in the hint.
             if (partition.members().contains(member) && report.loadId() == load.loadId()) {
                 states.put(Wire.address(member), state(load.phase(), report));
             }
@@ -146,7 +146,7 @@ public final class LoadQuery {
         return states;
     }
 
-    /** Of a load that ended: it does so only once its replicas have cleaned up. */
+    /** A load ends only after its replicas have cleaned up, so every member is reported as clean. */
     private static Map<WireAddress, PartitionBulkLoadState> cleanedUp(PartitionLoad partition) {
         Map<WireAddress, PartitionBulkLoadState> states = new HashMap<>();
         for (HostPort member : partition.members()) {
@@ -202,7 +202,7 @@ public final class LoadQuery {
         return details;
     }
 
-    /** For a person, and for clients that know no details. */
+    /** Formats the details as text, for operators and for clients that do not know the structured field. */
     private static String words(int appId, LoadDetails details) {
         List<String> parts = new ArrayList<>();
         if (details.isSetTransfer()) {
@@ -218,7 +218,7 @@ public final class LoadQuery {
         return details.getNote() + String.join("; ", parts);
     }
 
-    /** Learners copy too, and a load may wait for them. */
+    /** Sums the download progress. Learners are included because a load may wait for them. */
     private static Optional<LoadTransfer> transfer(AppLoad load, LoadReports reports) {
         long done = 0;
         long perSecond = 0;
@@ -248,7 +248,7 @@ public final class LoadQuery {
                 done < total ? transfer.setSecondsLeft((total - done + perSecond - 1) / perSecond) : transfer);
     }
 
-    /** Why this partition is not further; empty if it is as far as it can be. */
+    /** Describes what the partition is waiting for; empty if nothing. */
     private String reasons(AppLoad load, int index, LoadReports reports) {
         PartitionLoad partition = load.partitions().get(index);
         Gpid gpid = new Gpid(load.plan().appId(), index);

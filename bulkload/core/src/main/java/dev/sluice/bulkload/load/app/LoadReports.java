@@ -18,25 +18,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader has heard of one load from the primaries. Never journaled: a new leader hears it again.
+ * The meta leader's view of the primaries' reports on one load. It is not journaled: a new leader receives the reports again.
  *
- * <p>What is older than what was heard before changes nothing: by the ballot of the primary that says it, and by
- * incarnation and change sequence of the member that it is about. Belongs to the leader's event loop.
+ * <p>Stale reports are ignored. They are recognized by the primary's ballot and by the member's incarnation and change sequence. Confined
+ * to the leader's event loop.
  */
 public final class LoadReports {
-    /** All of them may be staged, which has to fit into one entry of the journal. */
+    /** Maximum partitions per decision. All of them may turn out staged, and that record must fit into one journal entry. */
     private static final int DECIDED_MAX = 10_000;
 
     private final long loadId;
     private final Map<Integer, Heard> byPartition = new HashMap<>();
-    /** What replicas without a group said of themselves, by partition. */
+    /** Reports sent directly by replicas that belong to no group, by partition. */
     private final Map<Integer, Map<HostPort, MemberReport>> alone = new TreeMap<>();
 
     private final Set<Integer> changed = new TreeSet<>();
-    /** Whoever held all up when it was asked last is looked at first: it mostly still does. */
+    /** The partition that failed the last all-partitions test. It is tested first because it usually fails again. */
     private int lastFound;
 
-    /** Nothing heard yet of the load of that id. */
+    /** Creates an empty view for the given load. */
     public LoadReports(long loadId) {
         this.loadId = loadId;
     }
@@ -45,7 +45,7 @@ public final class LoadReports {
         return loadId;
     }
 
-    /** Takes what a primary says of its group. False if it is old or the same as before. */
+    /** Records a primary's report on its group. Returns false if the report is stale or unchanged. */
     public boolean hear(int index, Ballot ballot, long ofLoadId, Map<HostPort, MemberReport> members) {
         Heard before = byPartition.get(index);
         if (ofLoadId != loadId || (before != null && ballot.isOlderThan(before.ballot))) {
@@ -65,7 +65,7 @@ public final class LoadReports {
         return true;
     }
 
-    /** Takes what a replica without a group says of itself. False if it is old, the same as before or of another load. */
+    /** Records the report of a replica that belongs to no group. Returns false if it is stale, unchanged or for another load. */
     public boolean hearAlone(int index, HostPort node, MemberReport report) {
         if (report.loadId() != loadId) {
             return false;
@@ -79,29 +79,29 @@ public final class LoadReports {
         return true;
     }
 
-    /** A partition has another configuration: it is to be looked at again. */
+    /** Marks a partition for reevaluation after its configuration has changed. */
     public void reconsider(int index) {
         changed.add(index);
     }
 
-    /** Of what was heard and not decided upon, as much as one decision is about. */
+    /** The next batch of partitions that changed since the last decision. */
     Collection<Integer> changed() {
         return changed.stream().limit(DECIDED_MAX).toList();
     }
 
-    /** What {@link AppLoad#decide} was asked about has been decided upon. False if there is more. */
+    /** Marks the batch last evaluated by {@link AppLoad#decide} as done. Returns false if more partitions are pending. */
     public boolean decided() {
         changed.removeAll(Set.copyOf(changed()));
         return changed.isEmpty();
     }
 
-    /** What that member says; null if nothing was heard of it. */
+    /** Returns the member's latest report, or null if there is none. */
     public @Nullable MemberReport find(int index, HostPort member) {
         Heard heard = byPartition.get(index);
         return heard == null ? null : heard.members.get(member);
     }
 
-    /** By member, in their order. */
+    /** Returns the latest reports of a partition, sorted by member. */
     public Map<HostPort, MemberReport> of(int index) {
         Heard heard = byPartition.get(index);
         return heard == null ? Map.of() : heard.members;
@@ -144,10 +144,7 @@ public final class LoadReports {
         return !partition.members().isEmpty();
     }
 
-    /**
-     * True if the partition can publish as soon as its turn has come: it has enough members, and each is live and has what the publish
-     * needs.
-     */
+    /** Whether the partition can publish as soon as it gets its turn: it has enough members, and all are live and staged. */
     boolean canPublish(AppLoad load, int index, Predicate<HostPort> live) {
         PartitionLoad partition = load.partitions().get(index);
         return partition.members().size() >= load.plan().minReplicaCount()
@@ -159,7 +156,7 @@ public final class LoadReports {
         return all(load, this::isPublished);
     }
 
-    /** True if every live member of the partition says so; of a partition without live members there is nobody to ask. */
+    /** Whether the report of every live member satisfies the predicate. True for a partition without live members. */
     public boolean allLive(int index, PartitionLoad partition, Predicate<HostPort> live, Predicate<MemberReport> says) {
         Set<HostPort> asked = new HashSet<>(partition.members());
         asked.removeIf(member -> !live.test(member));
@@ -179,9 +176,9 @@ public final class LoadReports {
     }
 
     /**
-     * True if every live replica that is heard of has nothing of the load any more. Members have to be heard of; what a
-     * replica without a group says counts under any ballot, because what was cleaned up never comes back. After publish
-     * learners are not waited for: what they have staged may be what their log needs.
+     * Whether every live replica has cleaned up the load. Every live member must have reported. The report of a replica without a group
+     * counts under any ballot, because a cleanup is final. After the publish, learners are not awaited: their logs may still need the
+     * staged files.
      */
     boolean allClean(AppLoad load, Predicate<HostPort> live) {
         return all(load, (index, partition) -> {
@@ -217,7 +214,7 @@ public final class LoadReports {
         return true;
     }
 
-    /** The first error that no other replica would be spared, with the replica that found it. */
+    /** Returns the first error caused by the file set rather than by a node, prefixed with the replica that detected it. */
     Optional<LoadError> findSourceError(AppLoad load) {
         for (int index : changed) {
             Heard heard = byPartition.get(index);

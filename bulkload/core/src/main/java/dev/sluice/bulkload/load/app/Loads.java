@@ -6,9 +6,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The loads that the meta state holds: of each app the last one, under way or ended.
+ * The latest load of each app in the meta state, whether in progress or ended.
  *
- * @param lastTick the highest that the clock of load ids and epochs ever gave
+ * @param lastTick the highest value ever issued as a load id or epoch
  * @param byApp by app id
  */
 public record Loads(long lastTick, SortedMap<Integer, AppLoad> byApp) {
@@ -23,26 +23,26 @@ public record Loads(long lastTick, SortedMap<Integer, AppLoad> byApp) {
     }
 
     /**
-     * The next load id or epoch: the time, unless the clock is ahead of it. So it is also above all that a meta group gave
-     * whose journal is lost, and which the replicas remember.
+     * Returns the next load id or epoch: the wall-clock time, unless the last tick is ahead of it. The value thus also exceeds the ids that
+     * replicas remember from a meta group whose journal was lost.
      */
     public long nextTick(long wallMs) {
         return Math.max(lastTick + 1, wallMs);
     }
 
-    /** With another state of a load, or a new load in the place of the one before. */
+    /** Returns a copy in which the given load replaces its app's previous entry. */
     public Loads with(AppLoad load) {
         SortedMap<Integer, AppLoad> next = new TreeMap<>(byApp);
         next.put(load.plan().appId(), load);
         return new Loads(Math.max(lastTick, Math.max(load.loadId(), load.phase().epoch())), next);
     }
 
-    /** The clock gave that tick to something that is no load. */
+    /** Records a tick that was issued for something other than a load. */
     public Loads ticked(long tick) {
         return new Loads(Math.max(lastTick, tick), byApp);
     }
 
-    /** Without what is known of an app's last load; its id is not given again. */
+    /** Returns a copy without the app's last load. The load id is never reused. */
     public Loads without(int appId) {
         SortedMap<Integer, AppLoad> next = new TreeMap<>(byApp);
         next.remove(appId);

@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the journal knows of a load in one partition.
+ * The journaled state of a load in one partition.
  *
- * @param ballot of the configuration
+ * @param ballot ballot of the configuration
  * @param primary null if there is none
  * @param members primary and secondaries
- * @param pin the manifest; null until all manifests were read
- * @param staged members that have all files, verified, on their disks
+ * @param pin the pinned manifest; null until all manifests have been read
+ * @param staged members that have downloaded and verified all files
  */
 public record PartitionLoad(
         Ballot ballot,
@@ -25,12 +25,12 @@ public record PartitionLoad(
         staged = List.copyOf(staged);
     }
 
-    /** Of a load that begins. */
+    /** Returns the initial state. */
     public static PartitionLoad of(Ballot ballot, @Nullable HostPort primary, List<HostPort> members) {
         return new PartitionLoad(ballot, primary, members, null, List.of());
     }
 
-    /** A member that is new is not staged; one that is gone takes nothing back from the others. */
+    /** Applies a configuration change. New members are not staged, and the remaining members keep their state. */
     PartitionLoad configured(Ballot newBallot, @Nullable HostPort newPrimary, List<HostPort> newMembers) {
         List<HostPort> kept = staged.stream().filter(newMembers::contains).toList();
         return new PartitionLoad(newBallot, newPrimary, newMembers, pin, kept);
@@ -44,21 +44,22 @@ public record PartitionLoad(
         return new PartitionLoad(ballot, primary, members, pin, newStaged);
     }
 
-    /** True if every member has all files, and there are enough of them. */
+    /** Whether the partition has enough members and all of them are staged. */
     public boolean isStaged(int minReplicaCount) {
         return pin != null && members.size() >= minReplicaCount && staged.containsAll(members);
     }
 
     /**
-     * The member that runs the full checks for all; null if each has to, because only checksums make the bytes the same.
+     * Returns the member that runs the full checks for the group, or null if each must run them because no checksums prove the copies
+     * equal.
      */
     public @Nullable HostPort verifier() {
         boolean oneIsEnough = pin != null && pin.hasChecksums() && !members.isEmpty();
-        // A secondary if there is one: the primary's processor is left to serving.
+        // Prefer a secondary, to leave the primary's CPU for serving requests.
         return oneIsEnough ? members.get(members.size() - 1) : null;
     }
 
-    /** True if the full checks were run before: a member that comes later gets bytes with the same checksums. */
+    /** Whether the full checks have already run, so that a later member only needs to compare checksums. */
     public boolean hadFullChecks() {
         return pin != null && pin.hasChecksums() && !staged.isEmpty();
     }

@@ -18,24 +18,22 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which partitions may publish now: an ingest costs a node disk and CPU, and writes of the partition wait for it, so only so
- * many partitions of a node do it at once, whatever app they belong to.
+ * Limits how many partitions publish concurrently on a node, across all apps. An ingest costs disk I/O and CPU, and blocks the partition's
+ * writes.
  *
- * <p>Whether a load is published was decided before, for all of its partitions; this only spreads it over time. A
- * partition takes its turn when all of its members have what they need, and ends it when all have applied the publish. One
- * whose members have to stage anew, are not live, or are too few, neither takes a turn nor keeps one, so that nobody waits for
- * a node that is gone. One that has had its turn for {@link #TURN_MAX_MS} keeps it, and is not waited for any longer, so that a
- * disk that hangs does not hold up others for ever.
+ * <p>The decision to publish has already been made for the whole load; this class only spreads the work over time. A partition gets a turn
+ * when all its members are staged, and releases it when all have applied the publish. A partition whose members must stage again, are dead
+ * or are too few cannot hold a turn, so nothing waits for a lost node. After {@link #TURN_MAX_MS} a partition keeps its turn but no longer
+ * counts against the limit, so a hung disk cannot block other partitions forever.
  *
- * <p>So there may be more than the limit on a node: after such a time, after the limit was lowered or a member came to a
- * partition that has its turn, and with a new leader, as turns are never journaled: it gives them anew once it has heard of the
- * partitions. Belongs to the leader's event loop.
+ * <p>A node can therefore exceed the limit: after that timeout, after the limit is lowered, when a publishing partition gains a member, and
+ * after a leader change (turns are not journaled, and are reassigned as reports arrive). Confined to the leader's event loop.
  */
 public final class PublishTurns {
-    /** How long a turn is waited for. A publish that goes well takes seconds. */
+    /** How long a turn counts against the limit. A healthy publish takes seconds. */
     public static final long TURN_MAX_MS = 30_000;
 
-    /** Those that publish now. */
+    /** The partitions that currently hold a turn. */
     private final Map<Gpid, Turn> publishing = new LinkedHashMap<>();
 
     private Set<Gpid> published = new LinkedHashSet<>();
@@ -43,7 +41,7 @@ public final class PublishTurns {
     /**
      * The turn of a partition.
      *
-     * @param nodes where it publishes
+     * @param nodes the nodes on which the partition publishes
      */
     private record Turn(List<HostPort> nodes, long sinceMs) {}
 
@@ -52,7 +50,7 @@ public final class PublishTurns {
         return publishing.containsKey(gpid) || published.contains(gpid);
     }
 
-    /** What is wanted of the replicas of a partition; others may have to publish first. */
+    /** Returns the order for a partition's replicas, marked as waiting if the partition has no turn yet. */
     public LoadOrder order(AppLoad load, int index) {
         LoadOrder order = load.order(index);
         boolean awaitsTurn = order.goal() == LoadGoal.PUBLISH
@@ -60,18 +58,18 @@ public final class PublishTurns {
         return awaitsTurn ? order.awaitingTurn() : order;
     }
 
-    /** Forgets all turns, as a new leader does. */
+    /** Forgets all turns, as after a leader change. */
     public void clear() {
         publishing.clear();
         published.clear();
     }
 
     /**
-     * Ends turns and gives new ones.
+     * Releases finished turns and grants new turns.
      *
-     * @param partitionsPerNodeMax that may publish on one node at once, at least 1
-     * @param nowMs of the loop's clock
-     * @return the partitions whose directive is another one now
+     * @param partitionsPerNodeMax maximum concurrent publishes per node, at least 1
+     * @param nowMs time on the event loop's clock
+     * @return the partitions whose directive has changed
      */
     public Set<Gpid> update(
             Collection<AppLoad> loads,

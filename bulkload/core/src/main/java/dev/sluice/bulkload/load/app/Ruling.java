@@ -2,18 +2,18 @@ package dev.sluice.bulkload.load.app;
 
 import dev.sluice.common.ErrorCode;
 
-/** What an event means for a phase of an app's load. */
+/** The result of applying an event to a phase of an app's load. */
 public sealed interface Ruling {
-    /** The load goes to another phase. */
+    /** The load moves to another phase. */
     record Go(AppPhase next) implements Ruling {}
 
-    /** Nothing changes, and nobody needs to be told: it was so already, or it matters no more. */
+    /** The event is redundant or obsolete, and is silently ignored. */
     record Stay() implements Ruling {}
 
     /**
-     * Somebody asked for what this phase does not allow.
+     * The command is not allowed in this phase.
      *
-     * @param reason empty if the name of the phase says enough
+     * @param reason empty if the name of the phase is explanation enough
      */
     record Refuse(ErrorCode code, String reason) implements Ruling {}
 

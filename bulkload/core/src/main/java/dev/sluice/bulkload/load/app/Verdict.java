@@ -4,10 +4,10 @@ import dev.sluice.common.ErrorCode;
 import java.util.List;
 
 /**
- * What a command comes to.
+ * The result of an operator's command.
  *
- * @param hint why it was refused; empty if it was not
- * @param changes to be journaled before the answer is given
+ * @param hint reason for the refusal; empty if the command was accepted
+ * @param changes must be journaled before the reply is sent
  */
 public record Verdict(ErrorCode code, String hint, List<LoadChange> changes) {
     public Verdict {

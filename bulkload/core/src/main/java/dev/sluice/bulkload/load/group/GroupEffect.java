@@ -4,20 +4,20 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.transfer.RelayPlace;
 import dev.sluice.common.HostPort;
 
-/** What a primary's driver does for its group. */
+/** An action that the driver performs for a primary's {@link GroupLoad}. */
 public sealed interface GroupEffect {
-    /** Tell a member or learner what is wanted, and where it reads. Its answer is {@link GroupLoad#onReport}. */
+    /** Send a member or learner its order and download source. The reply goes to {@link GroupLoad#onReport}. */
     record Tell(HostPort member, LoadOrder order, RelayPlace place) implements GroupEffect {}
 
-    /** The primary itself is to read there. */
+    /** Set the primary's own download source. */
     record ReadAt(RelayPlace place) implements GroupEffect {}
 
-    /** Propose the publish; {@link GroupLoad#onProposalEnded} is to hear of the end. */
+    /** Propose the publish, and call {@link GroupLoad#onProposalEnded} on completion. */
     record Propose(LoadOrder order, long attempt) implements GroupEffect {}
 
-    /** Tell the leader how the group stands. */
+    /** Report the group's state to the meta leader. */
     record Report() implements GroupEffect {}
 
-    /** Call {@link GroupLoad#onTime} after that time. */
+    /** Call {@link GroupLoad#onTime} after the delay. */
     record LookAgain(long afterMs) implements GroupEffect {}
 }

@@ -13,16 +13,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a primary decides for its group in a load, under one ballot: a value that never changes. An event leads to the next
- * value, and to what the driver has to do.
+ * The primary's state machine for its group's part in a load, under one ballot. Immutable: each event returns the next state and the
+ * effects for the driver.
  *
- * @param order what the leader wants; {@link LoadOrder#NOTHING} if it speaks of no load
- * @param members what each of the group said last
- * @param relay in which order the members would read from each other
- * @param told what each of the group was told last
+ * @param order the meta leader's order; {@link LoadOrder#NOTHING} if it names no load
+ * @param members the latest report of each member and learner
+ * @param relay the order in which the members stream from each other if relaying is enabled
+ * @param told the last order sent to each member and learner
  * @param attempt number of the last proposal
- * @param looksAgain {@link #onTime} is going to be called
- * @param preparing what the engine of the primary does ahead for the publish; null if it does not
+ * @param looksAgain a call of {@link #onTime} is scheduled
+ * @param preparing the publish preparation running in the primary's engine; null if there is none
  */
 public record GroupLoad(
         GroupPhase phase,
@@ -33,15 +33,15 @@ public record GroupLoad(
         long attempt,
         boolean looksAgain,
         @Nullable Preparing preparing) {
-    /** Who is not where the leader wants it is told again, and a publish that was refused is proposed again. */
+    /** Interval for resending orders to replicas that have not reached the goal, and for retrying a refused publish. */
     private static final long LOOK_AGAIN_MS = 500;
-    /** A preparation that takes longer is not waited for: other partitions wait for the turn of this one. */
+    /** Timeout for the publish preparation. Other partitions are waiting for this partition's turn to end. */
     private static final long PREPARE_WAIT_MS = 30_000;
 
-    /** Since when the engine prepares the publish of that load. */
+    /** A publish preparation in progress, with its start time. */
     public record Preparing(long loadId, long sinceMs) {}
 
-    /** Of a replica that has just begun. */
+    /** The initial state. */
     public static final GroupLoad BEGIN =
             new GroupLoad(GroupPhase.UNTOLD, LoadOrder.NOTHING, Map.of(), RelayChain.EMPTY, Map.of(), 0, false, null);
 
@@ -52,7 +52,7 @@ public record GroupLoad(
 
     // ---- Events
 
-    /** Another ballot: what was known of the group is known no more. The engine goes on with what it prepares. */
+    /** Forgets the group's state because the ballot changed. A running publish preparation continues. */
     public GroupLoad onBallot() {
         return new GroupLoad(
                 GroupPhase.UNTOLD,
@@ -65,7 +65,7 @@ public record GroupLoad(
                 preparing);
     }
 
-    /** The replica has another role, or others beside it. */
+    /** Handles a change of the replica's role or of the group's membership. */
     public GroupStep onViewChanged(GroupView view) {
         Map<HostPort, MemberReport> known = new TreeMap<>(members);
         known.keySet().removeIf(member -> !view.knows(member));
@@ -74,7 +74,7 @@ public record GroupLoad(
         return new Course(with(phase, order, known).withTold(toldNow)).goOn(view);
     }
 
-    /** The leader wants something; what is older than what it wants by now changes nothing. */
+    /** Handles an order from the meta leader. Orders for an earlier load are ignored. */
     public GroupStep onOrder(LoadOrder next, GroupView view) {
         if (next.isOlderThan(order.loadId())) {
             return new Course(this).goOn(view);
@@ -87,7 +87,7 @@ public record GroupLoad(
         return course.goOn(view);
     }
 
-    /** One of the group says how it stands; what it said before that changes nothing. */
+    /** Handles the report of a member or learner. Stale reports are ignored. */
     public GroupStep onReport(HostPort member, MemberReport report, GroupView view) {
         MemberReport known = members.get(member);
         if (!view.isPrimary() || !view.knows(member) || (known != null && !report.isNewerThan(known))) {
@@ -102,25 +102,25 @@ public record GroupLoad(
         return course.goOn(view);
     }
 
-    /** The engine of the primary begins to do ahead what would hold writes up inside the publish. */
+    /** The primary's engine has started preparing the publish, so that the publish itself blocks writes only briefly. */
     public GroupLoad onPreparing(long loadId, long nowMs) {
         return withPreparing(new Preparing(loadId, nowMs));
     }
 
-    /** It has ended that, well or not. */
+    /** The publish preparation has ended, successfully or not. */
     public GroupStep onPrepared(long loadId, GroupView view) {
         boolean isThis = preparing != null && preparing.loadId == loadId;
         return new Course(isThis ? withPreparing(null) : this).goOn(view);
     }
 
-    /** The publish is applied, or was refused. Then it is proposed again, but not at once. */
+    /** The publish was applied or refused. A refused publish is proposed again on a later event. */
     public GroupLoad onProposalEnded(long ofAttempt) {
         return phase == GroupPhase.PROPOSING && ofAttempt == attempt
                 ? with(GroupPhase.GATHERING, order, members)
                 : this;
     }
 
-    /** The time is over of {@link GroupEffect.LookAgain}. */
+    /** The timer of {@link GroupEffect.LookAgain} has fired. */
     public GroupStep onTime(GroupView view) {
         Course course = new Course(withLooksAgain(false));
         if (view.isPrimary() && isOfLoad()) {
@@ -131,16 +131,16 @@ public record GroupLoad(
         return course.goOn(view);
     }
 
-    // ---- What it is
+    // ---- Queries
 
-    /** The leader speaks of a load. */
+    /** Whether the current order names a load. */
     public boolean isOfLoad() {
         return order.loadId() != 0;
     }
 
     /**
-     * True if its node keeps that member from the load, and enough others for writes have what they need. While they have not,
-     * say because all disks are full, everybody keeps its place and tries again. A primary whose disk is full keeps its place in any case.
+     * Whether the member can be dropped: it failed for a node-local reason, and enough other members are staged to accept writes.
+     * Otherwise, for example when all disks are full, every member stays and retries. A primary with a full disk is never dropped.
      */
     public boolean canDoWithout(HostPort member, GroupView view) {
         MemberReport report = members.get(member);
@@ -153,7 +153,7 @@ public record GroupLoad(
                 && view.members().stream().filter(this::isReady).count() >= view.minReplicaCount();
     }
 
-    /** True if the member needs to be told nothing: it is where the leader wants it. */
+    /** Whether the member has reached the goal of the order, so that the order need not be resent. */
     boolean isWhereWanted(HostPort member) {
         MemberReport report = members.get(member);
         return report != null && report.loadId() == order.loadId() && report.hasReached(order.goal());
@@ -161,7 +161,10 @@ public record GroupLoad(
 
     // ---- Rules
 
-    /** The publish is wanted, its turn, prepared, not on its way, not applied here, and every member has what it needs. */
+    /**
+     * Whether to propose the publish: it is ordered, has its turn, is prepared, is neither in flight nor applied, and all members are
+     * staged.
+     */
     private boolean isToPropose(GroupView view) {
         return phase == GroupPhase.GATHERING
                 && view.isServing()
@@ -206,7 +209,7 @@ public record GroupLoad(
         return new GroupLoad(GroupPhase.PROPOSING, order, members, relay, told, attempt + 1, looksAgain, preparing);
     }
 
-    /** What one event leads to, step by step. */
+    /** Accumulates the state changes and effects of one event. */
     private static final class Course {
         private final List<GroupEffect> effects = new ArrayList<>();
         private GroupLoad now;
@@ -215,7 +218,7 @@ public record GroupLoad(
             now = begin;
         }
 
-        /** The primary itself has the order from the leader, and is told only where it reads. */
+        /** The primary gets its order directly from the leader, so it only needs its download source. */
         void tell(GroupEffect.Tell tell, GroupView view) {
             Map<HostPort, GroupEffect.Tell> told = new TreeMap<>(now.told);
             told.put(tell.member(), tell);
@@ -223,7 +226,7 @@ public record GroupLoad(
             effects.add(tell.member().equals(view.self()) ? new GroupEffect.ReadAt(tell.place()) : tell);
         }
 
-        /** Does all that is due now, whatever the event was. */
+        /** Emits all effects that are now due, regardless of the event. */
         GroupStep goOn(GroupView view) {
             if (now.phase == GroupPhase.UNTOLD || !view.isPrimary()) {
                 return end();
@@ -240,7 +243,7 @@ public record GroupLoad(
             return end();
         }
 
-        /** To those for whom something else is wanted, or who are to read elsewhere, than they were told. */
+        /** Sends an order to each replica whose order or download source has changed. */
         private void tellNews(GroupView view) {
             for (HostPort member : view.group()) {
                 GroupEffect.Tell tell = now.tellOf(member, view);

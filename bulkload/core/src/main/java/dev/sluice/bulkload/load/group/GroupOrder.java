@@ -5,10 +5,10 @@ import dev.sluice.bulkload.transfer.RelayPlace;
 import dev.sluice.common.Ballot;
 
 /**
- * What a primary wants of one of its group in a load.
+ * A load order that a primary sends to a member or learner.
  *
- * @param ballot of the primary's configuration
- * @param sequence the newest under one ballot counts
- * @param place where the receiver reads the files
+ * @param ballot ballot of the primary's configuration
+ * @param sequence within a ballot, the highest sequence wins
+ * @param place the source from which the receiver downloads the files
  */
 public record GroupOrder(Ballot ballot, long sequence, RelayPlace place, LoadOrder order) {}

@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.load.group;
 
-/** How far a primary is with its group. The page of the package says what leads from one to another. */
+/** The phase of a primary's load state machine. The package documentation lists the transitions. */
 public enum GroupPhase {
-    /** The leader has said nothing of loads under this ballot. */
+    /** No load order has arrived from the meta leader under this ballot. */
     UNTOLD,
-    /** Hands on what is wanted, and hears how the members stand. */
+    /** Forwarding the order and collecting the members' reports. */
     GATHERING,
-    /** The publish is on its way through the log. */
+    /** The publish mutation is being replicated. */
     PROPOSING
 }

@@ -5,8 +5,8 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
 
 /**
- * How one of a group stands in a load, as it tells the primary.
+ * A load report that a member or learner sends to its primary.
  *
- * @param ballot of the configuration that the member knows
+ * @param ballot ballot of the configuration known to the sender
  */
 public record GroupProgress(Ballot ballot, HostPort member, MemberReport report) {}

@@ -3,9 +3,9 @@ package dev.sluice.bulkload.load.group;
 import java.util.List;
 
 /**
- * What an event means for a group.
+ * The next state of a group and the effects caused by an event.
  *
- * @param effects to be performed, in this order
+ * @param effects to be performed in order
  */
 public record GroupStep(GroupLoad next, List<GroupEffect> effects) {
     public GroupStep {

@@ -5,14 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A replica and its group at the moment of an event.
+ * A snapshot of a replica and its group at the time of an event.
  *
- * @param self the replica
- * @param isPrimary it speaks for the group
- * @param isServing it is primary, and has committed all that it took over
- * @param minReplicaCount members that writes need
- * @param isRelayed the members are to read from each other
- * @param publishedLoadId of the last load that its engine published
+ * @param self the replica's address
+ * @param isPrimary the replica is the primary
+ * @param isServing the replica is the primary and has committed all mutations it inherited
+ * @param minReplicaCount the number of members required for writes
+ * @param isRelayed the members stream the files from each other
+ * @param publishedLoadId id of the last load that the replica's engine published
  */
 public record GroupView(
         HostPort self,
@@ -24,7 +24,7 @@ public record GroupView(
         boolean isRelayed,
         long publishedLoadId,
         long nowMs) {
-    /** Those whom writes need. */
+    /** The secondaries and this replica. */
     List<HostPort> members() {
         return joined(secondaries, List.of(self));
     }

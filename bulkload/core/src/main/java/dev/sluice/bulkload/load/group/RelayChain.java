@@ -11,21 +11,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group in the order of their relay: the first reads the store, each of the others the one before it. So
- * the store is read once, and nobody can wait for itself.
+ * The order in which the members of a group relay files. The first downloads from the store, and each of the others streams from its
+ * predecessor. The store is thus read once, and there are no wait cycles.
  *
- * <p>In it is whoever has a download slot, or has all files already: nobody waits for another's slot. A member that drops
- * out leaves the order of the others as it was; one that comes later stands at the end.
+ * <p>Only members that hold a download slot or already have all files take part, so no member waits for another's slot. Removing a member
+ * keeps the order of the rest, and new members are appended.
  */
 public record RelayChain(List<HostPort> members) {
-    /** Of a group of which nothing is known. */
+    /** The chain before any report has arrived. */
     public static final RelayChain EMPTY = new RelayChain(List.of());
 
     public RelayChain {
         members = List.copyOf(members);
     }
 
-    /** As it is after what the members said last of that load. */
+    /** Returns the chain updated from the members' latest reports on the given load. */
     RelayChain after(long loadId, Map<HostPort, MemberReport> reports) {
         List<HostPort> next = new ArrayList<>(members);
         next.removeIf(member -> !takesPart(loadId, reports.get(member)));
@@ -34,8 +34,8 @@ public record RelayChain(List<HostPort> members) {
         }
         reports.entrySet().stream()
                 .filter(each -> !next.contains(each.getKey()) && takesPart(loadId, each.getValue()))
-                // Of those that are heard of at once whoever has most comes first: the others need not wait for what it
-                // has.
+                // Among members that join together, the most advanced comes first, so the others need not wait for its
+                // data.
                 .sorted(Comparator.comparing((Map.Entry<HostPort, MemberReport> each) ->
                                 -each.getValue().bytesDone())
                         .thenComparing(Map.Entry::getKey))
@@ -49,7 +49,7 @@ public record RelayChain(List<HostPort> members) {
                 && (report.phase() == MemberPhase.DOWNLOADING || report.phase() == MemberPhase.STAGED);
     }
 
-    /** Where the member reads. */
+    /** Returns the member's download source. */
     public RelayPlace placeOf(HostPort member) {
         int index = members.indexOf(member);
         if (index < 0) {

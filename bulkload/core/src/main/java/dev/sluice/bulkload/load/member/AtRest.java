@@ -6,7 +6,7 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 
-/** States of a replica on which nothing runs for the load. */
+/** The replica states in which no load work is running. */
 public sealed interface AtRest extends MemberState {
     @Override
     default Step onPublished(long ofLoadId, long decree) {
@@ -14,9 +14,9 @@ public sealed interface AtRest extends MemberState {
     }
 
     /**
-     * Has nothing of any load.
+     * The replica holds no files of any load.
      *
-     * @param loadId of the last load that it was told to clean up
+     * @param loadId id of the last load that the replica was told to clean up
      */
     record Idle(long loadId, long attempt) implements AtRest {
         @Override
@@ -43,7 +43,7 @@ public sealed interface AtRest extends MemberState {
         }
     }
 
-    /** Found files of a load on its disk, and does not know what is wanted. */
+    /** The replica found files of a load on disk at startup and has no order yet. */
     record Leftover(long loadId, long attempt) implements AtRest {
         @Override
         public MemberPhase phase() {
@@ -66,7 +66,7 @@ public sealed interface AtRest extends MemberState {
         }
     }
 
-    /** Does nothing, keeps what is verified. */
+    /** Work is suspended. Verified files are kept. */
     record Paused(LoadOrder order, long attempt) implements AtRest {
         @Override
         public long loadId() {
@@ -96,9 +96,9 @@ public sealed interface AtRest extends MemberState {
     }
 
     /**
-     * Has all files, verified, on its disk; nothing is visible.
+     * All files are on disk and verified, but not yet visible.
      *
-     * @param fullChecks it ran the full checks itself
+     * @param fullChecks this replica ran the full checks itself
      */
     record Staged(long loadId, long attempt, FileTotals totals, boolean fullChecks) implements AtRest {
         @Override
@@ -119,7 +119,7 @@ public sealed interface AtRest extends MemberState {
             boolean otherFiles =
                     !order.manifestDigest().isEmpty() && !order.manifestDigest().equals(totals.digest());
             if (order.cleansUp() && order.epoch() > 0 && order.loadId() == loadId) {
-                // Published, but not here yet: the log still brings it, and needs the files.
+                // Published elsewhere but not yet here. The publish will arrive through the log and needs the files.
                 return Step.to(this);
             }
             if (order.loadId() != loadId || order.cleansUp() || otherFiles) {
@@ -132,7 +132,7 @@ public sealed interface AtRest extends MemberState {
         }
     }
 
-    /** Cannot get staged. A load of another id begins anew. */
+    /** Staging has failed. An order for another load starts over. */
     record Failed(LoadOrder order, long attempt, FileTotals totals, LoadError error, boolean ofNode) implements AtRest {
         @Override
         public long loadId() {
@@ -166,10 +166,10 @@ public sealed interface AtRest extends MemberState {
     }
 
     /**
-     * Has applied the publish; the staged files stay until that is durable.
+     * The publish has been applied. The staged files are kept until it is durable.
      *
-     * @param decree of the publish; 0 once it is durable
-     * @param cleaning the files are to go as soon as it is
+     * @param decree decree of the publish; 0 once it is durable
+     * @param cleaning delete the files as soon as the publish is durable
      */
     record Published(long loadId, long attempt, long decree, FileTotals totals, boolean cleaning) implements AtRest {
         @Override
@@ -190,7 +190,7 @@ public sealed interface AtRest extends MemberState {
             if (order.cleansUp() && decree > 0) {
                 return Step.to(new Published(loadId, attempt, decree, totals, true));
             }
-            // An order for a later load is repeated, so nothing is lost by waiting for this one to be durable.
+            // Orders are resent, so an order for a later load can be ignored until this publish is durable.
             return decree > 0 ? Step.to(this) : OrderRules.replace(loadId, order, attempt);
         }
 

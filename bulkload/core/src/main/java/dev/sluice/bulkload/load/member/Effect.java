@@ -2,35 +2,35 @@ package dev.sluice.bulkload.load.member;
 
 import dev.sluice.bulkload.load.LoadOrder;
 
-/** What a replica's driver does for an {@link Outcome}. */
+/** An action that the replica's driver performs for an {@link Outcome}. */
 public sealed interface Effect {
-    /** Ask for a download slot; the answer is {@link MemberState#onSlot}. */
+    /** Request a download slot. The grant arrives as {@link MemberState#onSlot}. */
     record RequestSlot(LoadOrder order) implements Effect {}
 
-    /** Give the slot back, or the place in the queue. */
+    /** Release the slot, or cancel the pending request. */
     record ReleaseSlot() implements Effect {}
 
-    /** Read the manifest and fetch what is missing. It ends with one of fetched, failed, stopped. */
+    /** Read the manifest and download the missing files. Completes with fetched, failed or stopped. */
     record Fetch(LoadOrder order, long attempt) implements Effect {}
 
-    /** Check the files and record durably that they are staged. It ends with one of verified, failed, stopped. */
+    /** Verify the files and durably mark them as staged. Completes with verified, failed or stopped. */
     record Verify(LoadOrder order, long attempt) implements Effect {}
 
-    /** Look whether the generation is kept that is to be current again. The answer is {@link MemberState#onLookedFor}. */
+    /** Check that the generation to roll back to is still retained. The result arrives as {@link MemberState#onLookedFor}. */
     record LookForGeneration(LoadOrder order, long attempt) implements Effect {}
 
-    /** Have the work of that attempt end soon; it says so by its ending. */
+    /** Cancel the work of the given attempt. Its completion event confirms the cancellation. */
     record Stop(long attempt) implements Effect {}
 
-    /** Delete what is on disk of all loads up to that one; the answer is {@link MemberLoad#onDeleted}. */
+    /** Delete the files of all loads up to the given id. Completion arrives as {@link MemberLoad#onDeleted}. */
     record Delete(long upToLoadId) implements Effect {}
 
-    /** Have the engine do ahead what would make the publish long. */
+    /** Have the engine do the slow part of the publish in advance. */
     record Prepare(LoadOrder order) implements Effect {}
 
-    /** Make durable what the engine has applied up to that decree. */
+    /** Flush the engine up to the given decree. */
     record Flush(long decree) implements Effect {}
 
-    /** Say so when that time has passed. */
+    /** Fire the timer after the delay. */
     record SetTimer(long afterMs, Timer timer) implements Effect {}
 }

@@ -4,16 +4,16 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.wire.internal.MemberPhase;
 
-/** How often a load has failed on a replica without getting on, and how long that replica waits before it tries again. */
+/** Counts the consecutive failures of a load on a replica, and computes the retry backoff. */
 public record Failures(long loadId, int count) {
-    /** It got on. */
+    /** No failures. */
     public static final Failures NONE = new Failures(0, 0);
 
     private static final Backoff BACKOFF = new Backoff(3_000, 60_000);
-    /** What fails so often is not over in a moment. */
+    /** After this many failures, the cause is no longer assumed to be transient. */
     private static final int SOON = 3;
 
-    /** After the replica got into that state. */
+    /** Returns the count after the replica has entered the given state. */
     Failures after(MemberState state) {
         if (state.phase() == MemberPhase.STAGED) {
             return new Failures(loadId, 0);
@@ -25,8 +25,8 @@ public record Failures(long loadId, int count) {
     }
 
     /**
-     * Before the next try. The pauses grow after the third time, unless only room on the disk is missing: that is looked at in
-     * no time, and the load is to go on soon after it is there.
+     * Returns the delay before the next attempt. It grows after the third failure, except when disk space is short: that check is cheap,
+     * and the load should resume soon after space is freed.
      */
     long pauseMs(AtRest.Failed failed) {
         if (failed.error().code() == ErrorCode.ERR_DISK_INSUFFICIENT) {
@@ -35,7 +35,7 @@ public record Failures(long loadId, int count) {
         return BACKOFF.delayMs(count - SOON + 1);
     }
 
-    /** For whoever asks why the load is not further; empty as long as it may pass. */
+    /** A note for status queries; empty while the failure may still be transient. */
     public String hint() {
         return count < SOON ? "" : "failed " + count + " times here, and is tried again";
     }

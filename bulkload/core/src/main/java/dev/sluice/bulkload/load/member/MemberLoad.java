@@ -9,22 +9,22 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * All that one replica decides in a load: a value that never changes. It knows what is wanted of the replica, and how far that is
- * with it ({@link MemberState}). An event leads to the next value, and to what the driver has to do.
+ * The load state machine of one replica. It holds the current order and the progress towards it ({@link MemberState}). Immutable: each
+ * event returns the next state and the effects for the driver.
  *
- * <p>What is wanted may not be done at every moment: that depends on the replica.
+ * <p>An order may be deferred, depending on the replica's role and log.
  *
- * @param order what is wanted; empty before anybody said so. Then nothing is done, least of all deleted
- * @param preparedLoadId of the load whose publish the engine was asked to prepare; 0 for none
- * @param failures in a row, of the load that failed last
+ * @param order the current order; empty until the first arrives. Without an order nothing is done, and in particular nothing is deleted
+ * @param preparedLoadId id of the load whose publish the engine was asked to prepare; 0 for none
+ * @param failures consecutive failures of the load that failed last
  */
 public record MemberLoad(MemberState state, Optional<LoadOrder> order, long preparedLoadId, Failures failures) {
-    /** What failed for good, or could not be deleted, is looked at again after this time. */
+    /** Interval for reconsidering a permanent failure and for retrying a failed deletion. */
     private static final long RETRY_MS = 3_000;
-    /** A publish that no mutation brought came with a checkpoint; the mutation's own word is awaited for this time. */
+    /** How long to wait for the publish mutation's notification before assuming that the publish came with a RocksDB checkpoint. */
     private static final long PUBLISHED_CHECK_MS = 300;
 
-    /** Of a replica that starts, and found this on its disk. */
+    /** Returns the initial state of a starting replica, from the state found on its disk. */
     public static MemberLoad begin(MemberState found, ReplicaFacts replica) {
         long published = replica.publishedLoadId();
         MemberState state = published > 0 && published >= found.loadId()
@@ -33,69 +33,69 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return new MemberLoad(state, Optional.empty(), 0, Failures.NONE);
     }
 
-    // ---- Events: what others want
+    // ---- Events: orders and role changes
 
-    /** The leader, or the primary, says what is wanted. */
+    /** Handles an order from the meta leader or the primary. */
     public Outcome onOrder(LoadOrder wanted, ReplicaFacts replica) {
         Course course = new Course(withOrder(Optional.of(wanted)));
         course.obey(replica);
         course.prepareIfStaged();
-        // What the engine has published is heard from the mutation itself, unless it came with a checkpoint.
+        // The mutation normally reports the publish, but not if the publish came with a RocksDB checkpoint.
         if (isPublishedBy(wanted, replica) && course.state().phase() == MemberPhase.STAGED) {
             course.effects.add(new Effect.SetTimer(PUBLISHED_CHECK_MS, new Timer.LookForPublish()));
         }
         return course.end();
     }
 
-    /** The leader says what is wanted of the partition, while the replica is in no group. */
+    /** Handles an order from the meta leader while the replica belongs to no group. */
     public Outcome onOrderAlone(LoadOrder wanted, ReplicaFacts replica) {
         Course course = new Course(withOrder(Optional.of(withoutWork(wanted))));
         course.obey(replica);
         return course.end();
     }
 
-    /** The replica has another role, or other members beside it. */
+    /** Handles a change of the replica's role or of the group's membership. */
     public Outcome onViewChanged(ReplicaFacts replica) {
         Course course = new Course(replica.isInGroup() ? this : withOrder(order.map(MemberLoad::withoutWork)));
-        // A learner that held back what it was told may do it now.
+        // A former learner may now execute the order it deferred.
         if (!replica.isLearner()) {
             course.obey(replica);
         }
         return course.end();
     }
 
-    // ---- Events: what the engine did
+    // ---- Events: storage engine
 
     /** The engine has applied the publish of that load. */
     public Outcome onPublished(long loadId, long decree, ReplicaFacts replica) {
         return after(state -> state.onPublished(loadId, decree), replica);
     }
 
-    /** All up to that decree survives a crash. */
+    /** All mutations up to the given decree are durable. */
     public Outcome onDurable(long decree, ReplicaFacts replica) {
         return after(state -> state.onDurable(decree), replica);
     }
 
-    /** It is to be looked whether a checkpoint brought the publish. */
+    /** Checks whether the publish came with a RocksDB checkpoint. */
     private Outcome lookForPublish(ReplicaFacts replica) {
         long published = replica.publishedLoadId();
         if (published == 0 || published < state.loadId() || state.phase() == MemberPhase.PUBLISHED) {
             return new Course(this).end();
         }
-        // The mutation may have brought it after all, its word being on the way: then it is not durable yet.
+        // The publish may have come as a mutation whose notification is still in flight, so it may not be durable yet.
         long applied = replica.appliedDecree();
         Course course = new Course(this);
         course.take(course.state().onPublished(published, applied));
         course.take(course.state().onDurable(replica.durableDecree()));
-        // Nobody else may be about to: the app may have no more writes.
+        // Flush explicitly: without further writes, nothing else may trigger a flush.
         course.effects.add(new Effect.Flush(applied));
         course.obey(replica);
         return course.end();
     }
 
-    // ---- Events: time has passed
+    // ---- Events: timers
 
-    /** The time is over that was set. */
+    /** A timer has fired. */
     public Outcome onTimer(Timer timer, ReplicaFacts replica) {
         if (timer instanceof Timer.Retry retry) {
             return retry(retry.failed(), replica);
@@ -103,21 +103,21 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return timer instanceof Timer.DeleteAgain delete ? deleteAgain(delete.upToLoadId()) : lookForPublish(replica);
     }
 
-    // ---- Events: what became of the work
+    // ---- Events: background work
 
-    /** A slot is there, or work has got on or ended. */
+    /** A slot was granted, or background work has progressed or ended. */
     public Outcome onWork(Function<MemberState, Step> event) {
         Course course = new Course(this);
         course.take(event.apply(state));
         return course.end();
     }
 
-    /** Nothing is on disk of the loads up to that one. */
+    /** The files of all loads up to the given id have been deleted. */
     public Outcome onDeleted(long upToLoadId, ReplicaFacts replica) {
         return after(state -> state.onDeleted(upToLoadId), replica);
     }
 
-    /** The files cannot be deleted, or not yet. */
+    /** Deleting the files failed or is not yet possible. */
     public Outcome onNotDeleted(long upToLoadId) {
         Course course = new Course(this);
         course.effects.add(new Effect.SetTimer(RETRY_MS, new Timer.DeleteAgain(upToLoadId)));
@@ -138,20 +138,20 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             return course.end();
         }
         LoadGoal goal = order.orElse(LoadOrder.NOTHING).goal();
-        // After publish the load goes only forward.
+        // A published load must complete, so every failure is retried.
         if (goal == LoadGoal.PUBLISH || (failed.ofNode() && goal != LoadGoal.PAUSE)) {
             course.take(state.onRetry());
             course.obey(replica);
         } else {
-            // What keeps it from trying, a pause say, ends without being heard of here.
+            // No event signals the end of what prevents the retry, such as a pause, so poll.
             course.effects.add(new Effect.SetTimer(RETRY_MS, new Timer.Retry(failed)));
         }
         return course.end();
     }
 
-    // ---- What it is
+    // ---- Queries
 
-    /** The publish of its load is to happen now: it has what that needs, and the turn of its partition has come. */
+    /** Whether the publish is due: the replica is staged and it is the partition's turn. */
     public boolean isToPublish() {
         return state.phase() == MemberPhase.STAGED
                 && order.filter(wanted -> wanted.goal() == LoadGoal.PUBLISH
@@ -160,7 +160,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
                         .isPresent();
     }
 
-    /** It has the files of that load, verified: what its publish needs. */
+    /** Whether the replica has the verified files that the publish of the given load needs. */
     public boolean has(long loadId) {
         boolean here = state.phase() == MemberPhase.STAGED || state.phase() == MemberPhase.PUBLISHED;
         return here && state.loadId() == loadId;
@@ -171,7 +171,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return state.phase() == MemberPhase.STAGED ? state.loadId() : 0;
     }
 
-    /** Its load has begun, and is neither published nor cleaned up. One that failed may be tried again. */
+    /** Whether a load has started and is neither published nor cleaned up. A failed load counts, because it may be retried. */
     public boolean isRunning() {
         return !(state instanceof AtRest.Idle
                 || state instanceof AtRest.Leftover
@@ -179,13 +179,13 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
                 || state instanceof OnTheWay.CleaningUp);
     }
 
-    /** A generation that is not current may become that. */
+    /** Whether a rollback is in progress, so that an older generation may become current. */
     public boolean rollsBack() {
         return order.filter(wanted -> wanted.isRollback() && wanted.goal() != LoadGoal.CLEAN_UP)
                 .isPresent();
     }
 
-    /** Its node keeps this replica from the load, for that reason; empty if not, or if nobody could do better. */
+    /** Returns the node-local reason why the load failed on this replica; empty if it has not failed or would fail on any node. */
     public Optional<String> findFaultOfNode() {
         return state instanceof AtRest.Failed failed && failed.ofNode()
                 ? Optional.of("load " + failed.loadId() + ": " + failed.message())
@@ -194,7 +194,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     // ---- Rules
 
-    /** Of no group, say of an app that was dropped: nobody says any more what is wanted, so it takes no slot for it. */
+    /** A replica without a group, such as that of a dropped app, gets no further orders. It pauses so that it takes no slot. */
     private static LoadOrder withoutWork(LoadOrder wanted) {
         return wanted.wantsStaged() ? wanted.withGoal(LoadGoal.PAUSE) : wanted;
     }
@@ -203,7 +203,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return wanted.loadId() > 0 && replica.publishedLoadId() >= wanted.loadId();
     }
 
-    /** What it has staged may still be needed, whatever is wanted: by the log, or by what the primary teaches it. */
+    /** Whether the staged files must be kept regardless of the order, because the log or a learner's catch-up may need them. */
     private boolean keepsStaged(LoadOrder wanted, ReplicaFacts replica) {
         boolean mayBeTaught = replica.isLearner() && wanted.goal() == LoadGoal.CLEAN_UP && wanted.loadId() == 0;
         return state.phase() == MemberPhase.STAGED && (mayBeTaught || replica.awaitsPublish(state.loadId()));
@@ -229,7 +229,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return new MemberLoad(state, order, loadId, failures);
     }
 
-    /** What one event leads to, step by step. */
+    /** Accumulates the state changes and effects of one event. */
     private static final class Course {
         private final List<MemberState> passed = new ArrayList<>();
         private final List<Effect> effects = new ArrayList<>();
@@ -258,7 +258,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             }
         }
 
-        /** Does what was wanted last, as far as this moment allows. */
+        /** Executes the latest order as far as the replica's state allows. */
         void obey(ReplicaFacts replica) {
             LoadOrder wanted = now.order.orElse(null);
             if (wanted == null || now.keepsStaged(wanted, replica)) {
@@ -266,16 +266,15 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             }
             boolean neverStaged = state().phase() != MemberPhase.STAGED && state().phase() != MemberPhase.PUBLISHED;
             if (isPublishedBy(wanted, replica) && neverStaged && wanted.goal() != LoadGoal.CLEAN_UP) {
-                // A checkpoint brought it.
+                // The publish came with a RocksDB checkpoint.
                 take(state().onPublished(wanted.loadId(), 0));
             }
             take(state().onOrder(wanted));
         }
 
         /**
-         * The flush before an ingest is done ahead, so that the publish itself is short; but not before the turn of this
-         * partition has come: disk and threads are for those whose turn it is, and what is written until then needs the next
-         * flush.
+         * Runs the flush that precedes an ingest in advance, to keep the publish short. It waits for the partition's turn: disk and threads
+         * are reserved for partitions that have a turn, and writes in the meantime would require another flush.
          */
         void prepareIfStaged() {
             LoadOrder wanted = now.order.orElse(LoadOrder.NOTHING);

@@ -8,16 +8,16 @@ import dev.sluice.wire.internal.MemberPhase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one member of a partition says of a load: its whole state.
+ * A member's report of its complete load state.
  *
- * @param loadId 0 if it knows of none
+ * @param loadId 0 if the member knows of no load
  * @param error null unless FAILED
- * @param ofNode the error is this node's alone, not the file set's
- * @param message what it is doing, or why it is not further; may be empty
- * @param manifestDigest of what it has staged or is staging; empty if it does not know yet
+ * @param ofNode the error is local to this node and not caused by the file set
+ * @param message what the member is doing or waiting for; may be empty
+ * @param manifestDigest digest of the manifest that is staged or being staged; empty if not yet known
  * @param fullChecks this member ran the full checks of its partition
- * @param changeSequence only grows within one incarnation
- * @param incarnation of the member's process
+ * @param changeSequence monotonic within one incarnation
+ * @param incarnation incarnation of the member's process
  */
 public record MemberReport(
         long loadId,
@@ -35,9 +35,9 @@ public record MemberReport(
         long changeSequence,
         long incarnation) {
     /**
-     * What a replica says of itself.
+     * Builds a replica's report.
      *
-     * @param progress of its download; null if there is none
+     * @param progress download progress; null if there is no download
      */
     public static MemberReport of(
             MemberLoad load,
@@ -75,12 +75,12 @@ public record MemberReport(
                 incarnation);
     }
 
-    /** It knows of no load. */
+    /** Whether the member knows of no load. */
     public boolean saysNothing() {
         return loadId == 0 && phase == MemberPhase.NONE;
     }
 
-    /** True if this is not what the member said before the other. */
+    /** Whether this report is at least as recent as the other. */
     public boolean isNewerThan(MemberReport other) {
         return incarnation > other.incarnation
                 || (incarnation == other.incarnation && changeSequence >= other.changeSequence);
@@ -90,7 +90,7 @@ public record MemberReport(
         return phase == MemberPhase.STAGED || phase == MemberPhase.PUBLISHED;
     }
 
-    /** Not working on the load. */
+    /** Whether the member is no longer working on the load. */
     public boolean hasStopped() {
         return phase == MemberPhase.PAUSED
                 || phase == MemberPhase.STAGED
@@ -98,12 +98,11 @@ public record MemberReport(
                 || phase == MemberPhase.FAILED;
     }
 
-    /** Has nothing of the load. */
+    /** Whether the member holds no files of the load. */
     public boolean isClean() {
         return phase == MemberPhase.NONE;
     }
 
-    /** It is where that goal is to lead it. */
     public boolean hasReached(LoadGoal goal) {
         return switch (goal) {
             case DOWNLOAD -> isReadyToPublish();

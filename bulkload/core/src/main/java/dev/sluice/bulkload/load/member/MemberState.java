@@ -7,33 +7,32 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.wire.internal.MemberPhase;
 
 /**
- * What one replica is doing in a load. A variant holds only what is true in that phase; {@code transitions-member.txt} has
- * every event in every phase.
+ * The state of one replica in a load. Each variant holds only the data valid in that state; {@code transitions-member.txt} lists every
+ * event in every state.
  *
- * <p>Work is known by its attempt: what an older attempt says comes too late and changes nothing. An order for an older
- * load is refused in the same way.
+ * <p>Background work is identified by an attempt number. Events from an earlier attempt are ignored, as are orders for an earlier load.
  */
 public sealed interface MemberState permits AtRest, OnTheWay {
-    /** Of the load that this is about, 0 for none. */
+    /** Id of the load; 0 for none. */
     long loadId();
 
-    /** The last attempt that was made at any work. */
+    /** Number of the latest attempt at any background work. */
     long attempt();
 
     MemberPhase phase();
 
-    /** For the log. */
+    /** The name of the state, for logging. */
     default String name() {
         return getClass().getSimpleName();
     }
 
-    /** What it is doing, or why it is not further. */
+    /** Describes what the replica is doing or waiting for. */
     String message();
 
-    /** What is wanted of this replica now. */
+    /** Handles the current order for this replica. */
     Step onOrder(LoadOrder order);
 
-    /** The slot that was asked for is there. */
+    /** The requested download slot was granted. */
     default Step onSlot() {
         return Step.to(this, new Effect.ReleaseSlot());
     }
@@ -48,7 +47,7 @@ public sealed interface MemberState permits AtRest, OnTheWay {
         return Step.to(this);
     }
 
-    /** All files are checked, and that is on disk. */
+    /** All files are verified and durably marked as staged. */
     default Step onVerified(long ofAttempt) {
         return Step.to(this);
     }
@@ -58,7 +57,7 @@ public sealed interface MemberState permits AtRest, OnTheWay {
         return Step.to(this);
     }
 
-    /** It was looked whether the engine keeps that generation. Those that others keep do not help: a rollback is of all or none. */
+    /** Handles the result of the generation lookup. A rollback is all or nothing, so a generation missing on one replica fails the load. */
     default Step onLookedFor(long ofAttempt, long generation, boolean isKept) {
         String gone = "generation " + generation + " is not kept any more; the app cannot be rolled back to it";
         return isKept
@@ -66,49 +65,49 @@ public sealed interface MemberState permits AtRest, OnTheWay {
                 : onFailed(ofAttempt, new LoadError(ErrorCode.ERR_OBJECT_NOT_FOUND, gone), false);
     }
 
-    /** Work ended because it was asked to. */
+    /** Work ended because it was canceled. */
     default Step onStopped(long ofAttempt) {
         return Step.to(this);
     }
 
     /**
-     * The engine has applied the publish of that load.
+     * The engine has applied the publish of the given load.
      *
-     * @param decree of the publish; 0 if it is durable already
+     * @param decree decree of the publish; 0 if it is already durable
      */
     Step onPublished(long ofLoadId, long decree);
 
-    /** All up to that decree survives a crash. */
+    /** All mutations up to the given decree are durable. */
     default Step onDurable(long decree) {
         return Step.to(this);
     }
 
-    /** Time has passed, and what failed may be mended. */
+    /** The retry delay after a failure has elapsed. */
     default Step onRetry() {
         return Step.to(this);
     }
 
-    /** Nothing is on disk of the loads up to that one. */
+    /** The files of all loads up to the given id have been deleted. */
     default Step onDeleted(long upToLoadId) {
         return Step.to(this);
     }
 
-    /** What the manifest says; unknown before it was read. */
+    /** The totals from the manifest; unknown until it has been read. */
     default FileTotals totals() {
         return FileTotals.UNKNOWN;
     }
 
-    /** Before anything was heard. */
+    /** The initial state, before any order. */
     static MemberState idle() {
         return new AtRest.Idle(0, 0);
     }
 
-    /** Of a replica that finds on its disk that it was staged. */
+    /** The state of a replica that finds a fully staged load on disk at startup. */
     static MemberState foundStaged(long loadId, FileTotals totals, boolean fullChecks) {
         return new AtRest.Staged(loadId, 0, totals, fullChecks);
     }
 
-    /** Of a replica that finds on its disk some files of a load. */
+    /** The state of a replica that finds a partially downloaded load on disk at startup. */
     static MemberState foundPart(long loadId) {
         return new AtRest.Leftover(loadId, 0);
     }

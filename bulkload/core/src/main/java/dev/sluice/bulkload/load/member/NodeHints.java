@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.load.member;
 
 /**
- * What holds up the loads of a node, for whoever asks why one is not further.
+ * Node-level reasons why loads are delayed, for status queries.
  *
- * @param waitBefore how many wait for a download slot before this replica
- * @param deaths runs of the server in a row that ended while loads worked; from the second on it gives fewer slots
- * @param throttled why the node moves no more bytes; empty if it does
+ * @param waitBefore number of replicas ahead of this replica in the download slot queue
+ * @param deaths consecutive server crashes during loads; two or more reduce the number of slots
+ * @param throttled why the node's transfers are throttled; empty if they are not
  */
 public record NodeHints(int waitBefore, int deaths, String throttled) {
     public static final NodeHints NONE = new NodeHints(0, 0, "");

@@ -8,7 +8,7 @@ import dev.sluice.wire.internal.MemberPhase;
 import java.util.ArrayList;
 import java.util.List;
 
-/** States of a replica on which something runs for the load, or is waited for. */
+/** The replica states in which load work is running or queued. */
 public sealed interface OnTheWay extends MemberState {
     /** Waits for a download slot. */
     record Waiting(LoadOrder order, long attempt) implements OnTheWay {
@@ -56,7 +56,7 @@ public sealed interface OnTheWay extends MemberState {
         }
     }
 
-    /** Holds a slot, reads the manifest and fetches what is missing. */
+    /** Holds a download slot, reads the manifest and downloads the missing files. */
     record Fetching(LoadOrder order, long attempt, FileTotals totals) implements OnTheWay {
         @Override
         public long loadId() {
@@ -108,7 +108,7 @@ public sealed interface OnTheWay extends MemberState {
 
         @Override
         public Step onStopped(long ofAttempt) {
-            // Nobody asked for it: the server is closing, and says no more.
+            // This state machine did not request the stop, so the server is shutting down and no more events follow.
             return ofAttempt != attempt
                     ? Step.to(this)
                     : Step.to(new AtRest.Paused(order, attempt), new Effect.ReleaseSlot());
@@ -123,9 +123,9 @@ public sealed interface OnTheWay extends MemberState {
     }
 
     /**
-     * Has all files and checks them.
+     * Verifies the downloaded files.
      *
-     * @param fullChecks with the checks that one member runs for all
+     * @param fullChecks includes the full checks, which one member runs for the group
      */
     record Verifying(LoadOrder order, long attempt, FileTotals totals, boolean fullChecks) implements OnTheWay {
         @Override
@@ -148,7 +148,7 @@ public sealed interface OnTheWay extends MemberState {
             if (next.isOlderThan(loadId())) {
                 return Step.to(this);
             }
-            // Another verifier may be named meanwhile; what that means is looked at when these checks are over.
+            // The order may name a different verifier. That is evaluated after the running checks finish.
             return next.loadId() == loadId() && next.wantsStaged()
                     ? Step.to(new Verifying(next, attempt, totals, fullChecks))
                     : Step.to(new Stopping(loadId(), attempt, totals, next), new Effect.Stop(attempt));
@@ -179,7 +179,7 @@ public sealed interface OnTheWay extends MemberState {
         }
     }
 
-    /** Work is to end; what is wanted then is known. */
+    /** Waits for canceled work to end, then executes the order {@code then}. */
     record Stopping(long loadId, long attempt, FileTotals totals, LoadOrder then) implements OnTheWay {
         @Override
         public MemberPhase phase() {
@@ -235,7 +235,7 @@ public sealed interface OnTheWay extends MemberState {
         }
     }
 
-    /** Files are being deleted; what is wanted then is known. */
+    /** Waits for the files to be deleted, then executes the order {@code then}. */
     record CleaningUp(long loadId, long attempt, LoadOrder then) implements OnTheWay {
         @Override
         public MemberPhase phase() {
@@ -257,7 +257,7 @@ public sealed interface OnTheWay extends MemberState {
             if (upToLoadId < loadId) {
                 return Step.to(this);
             }
-            // An order for no load says nothing about the one that was deleted: it may be wanted again.
+            // An order with load id 0 does not finish the deleted load, which may be ordered again.
             long cleanedUpTo = then.cleansUp() ? then.loadId() : then.loadId() - 1;
             return new AtRest.Idle(Math.max(0, cleanedUpTo), attempt).onOrder(then);
         }

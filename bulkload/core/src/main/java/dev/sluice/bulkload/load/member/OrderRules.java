@@ -3,7 +3,7 @@ package dev.sluice.bulkload.load.member;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadOrder;
 
-/** What an order means for a replica, whatever state it is in. */
+/** Transitions for load orders that are shared by all replica states. */
 final class OrderRules {
     private OrderRules() {}
 
@@ -19,25 +19,25 @@ final class OrderRules {
         };
     }
 
-    /** Nothing is fetched for a rollback: that the generation is kept is all there is to verify. */
+    /** A rollback downloads nothing. It only verifies that the generation is retained. */
     static Step lookForGeneration(LoadOrder order, long attempt) {
         FileTotals nothing = new FileTotals(order.manifestDigest(), 0, 0);
         return check(order, attempt, nothing, order.hasFullChecks());
     }
 
-    /** Has what is there checked. */
+    /** Starts the verification. */
     static Step check(LoadOrder order, long attempt, FileTotals totals, boolean fullChecks) {
         return Step.to(
                 new OnTheWay.Verifying(order, attempt, totals, fullChecks),
                 order.isRollback() ? new Effect.LookForGeneration(order, attempt) : new Effect.Verify(order, attempt));
     }
 
-    /** Clears away what there is of an older load, then does what is wanted. */
+    /** Deletes the files of an earlier load, then executes the order. */
     static Step replace(long oldLoadId, LoadOrder order, long attempt) {
         return Step.to(new OnTheWay.CleaningUp(oldLoadId, attempt, order), new Effect.Delete(oldLoadId));
     }
 
-    /** A load that was to be cleaned up never goes on: an order that says so was sent before. */
+    /** Whether the order is stale. A load never resumes after its cleanup was ordered, so an order to resume it must be older. */
     static boolean isOld(LoadOrder order, long loadId, LoadOrder then) {
         boolean afterTheEnd = then.cleansUp() && !order.cleansUp() && order.loadId() <= then.loadId();
         return afterTheEnd || order.isOlderThan(Math.max(loadId, then.loadId()));

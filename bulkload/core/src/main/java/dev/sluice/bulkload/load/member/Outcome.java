@@ -3,10 +3,10 @@ package dev.sluice.bulkload.load.member;
 import java.util.List;
 
 /**
- * What an event means for a replica.
+ * The next state of a replica and the effects caused by an event.
  *
- * @param passed the states that it went through, the last of them is that of {@code next}; empty if it stands as before
- * @param effects to be performed, in this order
+ * @param passed the states entered, ending with the state of {@code next}; empty if the state did not change
+ * @param effects to be performed in order
  */
 public record Outcome(MemberLoad next, List<MemberState> passed, List<Effect> effects) {
     public Outcome {

@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.load.member;
 
-/** What a load has to know of the replica that it is on, as of this moment. */
+/** The current replica state that the load state machine depends on. */
 public interface ReplicaFacts {
-    /** In any role but that of a replica in no group: somebody says what is wanted of it. */
+    /** Whether the replica has a role in a group, and therefore receives orders. */
     boolean isInGroup();
 
-    /** It catches up, and is no member yet. */
+    /** Whether the replica is catching up and not yet a member. */
     boolean isLearner();
 
     /** Id of the last load that this replica's engine published, 0 for none. */
@@ -17,6 +17,6 @@ public interface ReplicaFacts {
     /** Decree of the last mutation that this replica's engine applied. */
     long appliedDecree();
 
-    /** Decree up to which this replica's engine survives a crash. */
+    /** Decree up to which this replica's engine is durable. */
     long durableDecree();
 }

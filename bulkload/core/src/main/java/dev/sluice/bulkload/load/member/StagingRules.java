@@ -7,40 +7,40 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.wire.bulkload.LoadMode;
 
 /**
- * What a replica does to the files of its partition between store and engine.
+ * Decides how a replica verifies, merges and repacks its partition's files before the engine ingests them.
  *
- * @param order as it is for this replica
- * @param isSigned the node takes only sets that are signed
- * @param filesMax more files than that are written anew as fewer ones
+ * @param order the order specialized for this replica
+ * @param isSigned the node accepts only signed file sets
+ * @param filesMax a partition with more files is repacked into fewer files
  */
 public record StagingRules(LoadOrder order, boolean isSigned, int filesMax) {
-    /** Of a repacked file: what each file costs beyond its bytes, when it is taken in, is little beside them then. */
+    /** Minimum target size of a repacked file. At this size the per-file ingest overhead is negligible. */
     private static final long REPACKED_BYTES_MIN = 64L * 1024 * 1024;
 
     /**
-     * The MD5 takes longer than all else that is done to a byte. So who looks at every row compares it for all, and the others hold the
-     * CRC32C in the manifest against what comes. A set that has to be signed may be in a store that nobody trusts: there each replica does.
+     * Whether the MD5, the most expensive per-byte step, is deferred to the member that runs the full checks. The other members compare
+     * only the manifest's CRC32C. Where signatures are required the store may be untrusted, so every replica checks the MD5 itself.
      */
     public boolean isMd5Later() {
         return order.isCheckedInFull() && !isSigned;
     }
 
-    /** This is the replica that compares it then. */
+    /** Whether this replica performs the deferred MD5 check for the group. */
     public boolean comparesMd5ForAll() {
         return order.hasFullChecks() && isMd5Later();
     }
 
-    /** Rows that the app has already win over those of the load. */
+    /** Whether existing rows take precedence over loaded rows. */
     public boolean isBehind() {
         return is(LoadMode.BEHIND);
     }
 
-    /** The engine gets the files as they are, to be put behind its own. */
+    /** Whether the engine ingests the files unmerged, behind its existing data. */
     public boolean takesFilesBehind(Manifest manifest) {
         return isBehind() && !mustMerge(manifest);
     }
 
-    /** Beside other rows of the app deletion marks would hide some of those. */
+    /** Whether layers must be merged first, because their deletion markers would hide existing rows of the app. */
     public boolean mustMerge(Manifest manifest) {
         return manifest.hasDeletionMarks() && !is(LoadMode.REPLACE);
     }
@@ -50,7 +50,7 @@ public record StagingRules(LoadOrder order, boolean isSigned, int filesMax) {
         return is(LoadMode.REPLACE);
     }
 
-    /** For when the files cannot be merged. */
+    /** Throws if the files need merging. Called where merging is unavailable. */
     public void requireNoMerge(Manifest manifest) throws SourceException {
         if (mustMerge(manifest)) {
             throw SourceException.damaged(
@@ -60,17 +60,19 @@ public record StagingRules(LoadOrder order, boolean isSigned, int filesMax) {
         }
     }
 
-    /** An engine holds writes back while it takes files, for longer the more there are. */
+    /** Whether to repack the files. The engine blocks writes during an ingest, for a time that grows with the number of files. */
     public boolean isRepacked(Manifest manifest) {
         return manifest.files().size() > filesMax || mustMerge(manifest);
     }
 
-    /** Only this node is kept from the load by that: its copy goes, and is fetched again. Anything else fails the load for all. */
+    /**
+     * Whether the failure is node-local, so that the local copy is deleted and downloaded again. Any other failure fails the whole load.
+     */
     public static boolean isOfNode(SourceException failure) {
         return failure.remedy() == Remedy.NODE;
     }
 
-    /** How large repacked files are to be. */
+    /** The target size of repacked files. */
     public long repackedBytes(Manifest manifest) {
         return Math.max(REPACKED_BYTES_MIN, 2 * manifest.totalBytes() / filesMax);
     }

@@ -2,7 +2,7 @@ package dev.sluice.bulkload.load.member;
 
 import java.util.List;
 
-/** What an event leads to: the next state, and what to do, in this order. */
+/** A state transition: the next state and the effects to perform in order. */
 public record Step(MemberState next, List<Effect> effects) {
     public Step {
         effects = List.copyOf(effects);

@@ -1,13 +1,13 @@
 package dev.sluice.bulkload.load.member;
 
-/** What a replica looks at again after some time. */
+/** The timers of a replica's load state machine. */
 public sealed interface Timer {
-    /** Whether a checkpoint of the engine brought the publish that is wanted. */
+    /** Check whether the ordered publish came with a RocksDB checkpoint. */
     record LookForPublish() implements Timer {}
 
-    /** Whether what failed like that can be tried again. */
+    /** Check whether the failed load can be retried. */
     record Retry(AtRest.Failed failed) implements Timer {}
 
-    /** The files of loads up to that one, which could not be deleted. */
+    /** Retry deleting the files of all loads up to the given id. */
     record DeleteAgain(long upToLoadId) implements Timer {}
 }
