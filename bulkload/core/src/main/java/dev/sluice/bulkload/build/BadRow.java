@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.build;
 
-/** A row that was left out: the line of the input on which it begins, from 1, and what is wrong with it. */
+/** A skipped input row: the 1-based line on which it starts, and why it is invalid. */
 public record BadRow(long line, String reason) {
     @Override
     public String toString() {

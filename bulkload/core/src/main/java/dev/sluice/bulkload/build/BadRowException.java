@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.build;
 
-/** One row of the input is not usable. The next call of the source goes on behind it. */
+/** An input row is invalid. The source remains usable and continues with the next row. */
 public final class BadRowException extends Exception {
     private final BadRow row;
 

@@ -2,12 +2,12 @@ package dev.sluice.bulkload.build;
 
 import java.io.IOException;
 
-/** Takes the rows that a build leaves out. */
+/** Receives the invalid rows that a build skips. */
 public interface BadRowListener {
     /**
-     * Takes a row.
+     * Called for each skipped row.
      *
-     * @param text the row as it stands in the input, in UTF-8 as far as it is text; empty if the input has none
+     * @param text the raw row from the input, with any text in UTF-8; empty if the input is not a text format
      */
     void onBadRow(BadRow row, byte[] text) throws IOException;
 }

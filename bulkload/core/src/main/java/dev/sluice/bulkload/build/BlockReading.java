@@ -3,13 +3,13 @@ package dev.sluice.bulkload.build;
 import java.util.concurrent.ExecutorService;
 
 /**
- * What rows are read for that come in blocks.
+ * The parameters for reading rows in blocks.
  *
- * @param workers read slices of a file ahead
- * @param threads of the workers
- * @param sliceBytes of text that one of them reads at once
- * @param rowBytesMax largest row
- * @param nowWallMs now, for the expiry of rows with a time to live
+ * @param workers the pool that parses slices of a file ahead of the consumer
+ * @param threads number of worker threads
+ * @param sliceBytes size of the slice that one worker parses
+ * @param rowBytesMax maximum row size
+ * @param nowWallMs current wall-clock time, from which TTLs are converted to expiry times
  */
 public record BlockReading(
         ExecutorService workers, int threads, int sliceBytes, int partitionCount, int rowBytesMax, long nowWallMs) {}

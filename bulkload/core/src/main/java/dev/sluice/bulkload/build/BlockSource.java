@@ -3,9 +3,9 @@ package dev.sluice.bulkload.build;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that can be read many at once, where nothing about them needs a closer look. */
+/** A row source with a fast path that parses runs of simple rows in blocks. */
 public interface BlockSource extends RowSource {
-    /** The rows that stand next, which count as read; null if the next one has to be read by itself. */
+    /** Consumes and returns the next block of rows, or null if the next row must be read individually. */
     @Nullable
     RowBlock nextBlock(BlockReading reading) throws IOException;
 }

@@ -3,7 +3,7 @@ package dev.sluice.bulkload.build;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The input has more bad rows than the build may leave out. Nothing of the build is left in the store. */
+/** The input has more bad rows than the build may skip. The build leaves nothing in the store. */
 public final class BuildException extends Exception {
     private final List<BadRow> firstBadRows;
 

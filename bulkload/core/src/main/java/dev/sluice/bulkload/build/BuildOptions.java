@@ -7,17 +7,17 @@ import java.security.PrivateKey;
 import java.util.Optional;
 
 /**
- * What is built, and within which limits.
+ * The target and the resource limits of a file set build.
  *
- * @param info the app that the set is for; app id 0 is any app
- * @param sst how SST files are written
- * @param memoryBytesMax memory for rows, buffers and SST files on their way, together; what a JVM needs anyway comes on top
- * @param threads partitions that are written at the same time
- * @param temporaryDirectory where sorted runs are kept; about as large as the input, best on the disk of the store
- * @param badRowsMax bad rows that are left out; one more ends the build
- * @param hasSidecars true to write {@code .<name>.meta} files, which Pegasus wants in a local directory
- * @param signingKey signs the set, if there is one
- * @param nowWallMs now, for the expiry of rows with a time to live
+ * @param info the app that the set is for; app id 0 means any app
+ * @param sst options for writing SST files
+ * @param memoryBytesMax total memory for rows, buffers and SST files in progress, excluding the JVM's own overhead
+ * @param threads number of partitions written concurrently
+ * @param temporaryDirectory holds sorted runs about the size of the input; ideally on the same disk as the store
+ * @param badRowsMax maximum number of bad rows to skip; one more fails the build
+ * @param hasSidecars true to write {@code .<name>.meta} files, which Pegasus requires in a local directory
+ * @param signingKey if present, the set is signed with this key
+ * @param nowWallMs current wall-clock time, from which TTLs are converted to expiry times
  */
 public record BuildOptions(
         BulkLoadInfo info,
@@ -29,10 +29,10 @@ public record BuildOptions(
         boolean hasSidecars,
         Optional<PrivateKey> signingKey,
         long nowWallMs) {
-    /** Memory if nothing is said. */
+    /** The default memory limit. */
     public static final long MEMORY_BYTES_DEFAULT = 256L * 1024 * 1024;
 
-    /** Less memory than this makes no sense, not even in a test. */
+    /** The lowest allowed memory limit. */
     public static final long MEMORY_BYTES_MIN = 64L * 1024;
 
     public BuildOptions {
@@ -48,7 +48,7 @@ public record BuildOptions(
         }
     }
 
-    /** The usual options: 256 MiB, two threads, 64 MiB files, no bad row. */
+    /** Returns the default options: 256 MiB of memory, two threads, 64 MiB files and no bad rows allowed. */
     public static BuildOptions of(BulkLoadInfo info, Path temporaryDirectory, long nowWallMs) {
         return new BuildOptions(
                 info,

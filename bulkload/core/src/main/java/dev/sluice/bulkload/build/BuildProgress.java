@@ -1,21 +1,21 @@
 package dev.sluice.bulkload.build;
 
 /**
- * How far a build is.
+ * The progress of a build.
  *
- * @param rowsRead rows of the input, without bad ones
- * @param inputBytesRead bytes of the input
- * @param inputBytesTotal 0 if it is not known
- * @param rowsWritten rows in SST files, and duplicates that were left out while these were written
- * @param sstBytesWritten bytes of SST files in the store
+ * @param rowsRead valid rows read from the input
+ * @param inputBytesRead bytes read from the input
+ * @param inputBytesTotal size of the input; 0 if unknown
+ * @param rowsWritten rows written to SST files, plus the duplicates dropped while writing them
+ * @param sstBytesWritten bytes of SST files written to the store
  */
 public record BuildProgress(
         Phase phase, long rowsRead, long inputBytesRead, long inputBytesTotal, long rowsWritten, long sstBytesWritten) {
-    /** The phases of a build, in their order. */
+    /** The phases of a build, in order. */
     public enum Phase {
         /** Rows are read and sorted in runs. */
         READING,
-        /** There were so many runs that some are merged into larger ones. */
+        /** Runs are merged into larger runs because there are too many. */
         MERGING,
         /** SST files are written. */
         WRITING,
@@ -23,7 +23,7 @@ public record BuildProgress(
         DONE
     }
 
-    /** Done part of the whole, 0 to 1, as far as it can be told. */
+    /** The estimated completed fraction, from 0 to 1. */
     public double fraction() {
         // Measured on text with short rows, reading takes about as long as writing.
         double read = inputBytesTotal == 0 ? 0 : Math.min(1.0, (double) inputBytesRead / inputBytesTotal);

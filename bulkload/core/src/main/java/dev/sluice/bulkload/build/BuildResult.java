@@ -4,13 +4,13 @@ import dev.sluice.bulkload.fileset.Manifest;
 import java.util.List;
 
 /**
- * A file set that was built.
+ * The result of a file set build.
  *
  * @param rows rows in the set
- * @param duplicates rows left out because a later one has the same key
- * @param badRows bad rows left out
- * @param firstBadRows the first of them
- * @param manifests what each partition has
+ * @param duplicates rows dropped because a later row has the same key
+ * @param badRows number of bad rows skipped
+ * @param firstBadRows the first few bad rows
+ * @param manifests the manifest of each partition
  */
 public record BuildResult(
         long rows, long duplicates, long badRows, List<BadRow> firstBadRows, List<Manifest> manifests) {
@@ -19,7 +19,7 @@ public record BuildResult(
         manifests = List.copyOf(manifests);
     }
 
-    /** SST files of the whole set. */
+    /** The number of SST files in the set. */
     public int files() {
         return manifests.stream().mapToInt(manifest -> manifest.files().size()).sum();
     }

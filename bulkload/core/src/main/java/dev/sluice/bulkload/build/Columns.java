@@ -3,14 +3,14 @@ package dev.sluice.bulkload.build;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which column, or member, holds what. A column is given by its name, or by its number from 1; empty is none.
+ * Maps input columns or JSON fields to the parts of a row. A column is given by name or 1-based number; an empty string means none.
  *
- * @param hashKey must be there
- * @param sortKey empty: sort keys are empty
- * @param value {@value #WHOLE_ROW}: the whole row as it stands in the input
- * @param ttlSeconds empty: rows never expire
- * @param isSortKeyRequired false: an input without that column has empty sort keys
- * @param isTtlRequired false: rows of an input without that column never expire
+ * @param hashKey required
+ * @param sortKey if empty, sort keys are empty
+ * @param value {@value #WHOLE_ROW} stores the entire input row as the value
+ * @param ttlSeconds if empty, rows never expire
+ * @param isSortKeyRequired if false, an input without this column has empty sort keys
+ * @param isTtlRequired if false, the rows of an input without this column never expire
  */
 public record Columns(
         String hashKey,
@@ -19,10 +19,10 @@ public record Columns(
         String ttlSeconds,
         boolean isSortKeyRequired,
         boolean isTtlRequired) {
-    /** Stands for the whole row. */
+    /** The column name that selects the entire input row. */
     public static final String WHOLE_ROW = "*";
 
-    /** The names that are looked for if nothing is said. Sort key and time to live need not be there. */
+    /** The default column names. The sort key and TTL columns are optional. */
     public static final Columns DEFAULTS = new Columns("hash_key", "sort_key", "value", "ttl", false, false);
 
     public Columns {
@@ -31,12 +31,12 @@ public record Columns(
         }
     }
 
-    /** Columns that all must be there, unless empty. */
+    /** Creates a mapping in which every named column is required. */
     public Columns(String hashKey, String sortKey, String value, String ttlSeconds) {
         this(hashKey, sortKey, value, ttlSeconds, true, true);
     }
 
-    /** What somebody chose, and for what is null the default: naming one column takes no other away. */
+    /** Returns a mapping of the given columns, using the default for each null argument. */
     public static Columns chosen(
             @Nullable String hashKey, @Nullable String sortKey, @Nullable String value, @Nullable String ttlSeconds) {
         return new Columns(

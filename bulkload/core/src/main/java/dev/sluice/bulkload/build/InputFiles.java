@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Deprecated
 public final class InputFiles implements BlockSource {
-    /** Stands for the standard input. */
+    /** The path that denotes standard input. */
     public static final Path STANDARD_INPUT = RowReaders.STANDARD_INPUT;
 
     private final BlockSource delegate;

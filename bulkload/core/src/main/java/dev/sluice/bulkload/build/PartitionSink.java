@@ -5,28 +5,28 @@ import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.util.function.LongConsumer;
 
-/** Takes the rows of one partition into a store. Owned by one thread; what it wrote is taken back when it is closed, unless it is to be kept. */
+/** Writes the rows of one partition to a store. Not thread-safe. Closing it deletes what it wrote unless {@link #keep} was called. */
 public interface PartitionSink extends AutoCloseable {
     /**
-     * Before the first row. This and all that follows may throw an {@link UnfitParentException} if only what has changed since an older
-     * set is to be written: then all rows can be, with another one.
+     * Must be called before the first row. In an incremental upload, this and all later calls may throw {@link UnfitParentException}; the
+     * caller can then write all rows with a new sink.
      *
-     * @param onTakenOver hears of the bytes of each file that is taken over from that set, on any thread
+     * @param onTakenOver receives the size of each file reused from the parent set, on any thread
      */
     default void begin(LongConsumer onTakenOver) throws IOException, StoppedException {}
 
-    /** The same for whoever need not know how far that is. */
+    /** Begins without a progress callback. */
     default void begin() throws IOException, StoppedException {
         begin(bytes -> {});
     }
 
-    /** Adds a row. Its key must be greater than the one before. */
+    /** Adds a row. Keys must be strictly increasing. */
     void add(byte[] storedKey, byte[] storedValue) throws IOException;
 
     /** Returns once all files and their manifest are in the store. */
     Manifest finish() throws IOException;
 
-    /** What is finished stays. */
+    /** Keeps the finished files when the sink is closed. */
     void keep();
 
     @Override

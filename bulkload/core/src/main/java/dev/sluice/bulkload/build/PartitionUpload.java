@@ -25,7 +25,7 @@ public final class PartitionUpload implements PartitionSink {
     /**
      * An older set in the same store, with the same number of partitions.
      *
-     * @param loadedDigest of the partition's manifest if the set was loaded; empty if it is an app checkpoint
+     * @param loadedDigest digest of the partition's manifest if the set was loaded; empty if it is an app checkpoint
      */
     public record Parent(
             FileSetLocation location,
@@ -33,7 +33,7 @@ public final class PartitionUpload implements PartitionSink {
             Clock clock,
             StopSignal stop,
             Optional<String> loadedDigest) {
-        /** An app checkpoint. */
+        /** Creates a parent that is an app checkpoint. */
         public Parent(FileSetLocation location, TransferThrottle throttle, Clock clock, StopSignal stop) {
             this(location, throttle, clock, stop, Optional.empty());
         }

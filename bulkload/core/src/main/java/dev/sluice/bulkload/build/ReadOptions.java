@@ -4,17 +4,17 @@ import java.nio.charset.Charset;
 import java.util.Optional;
 
 /**
- * What somebody knows of an input. Whatever is empty is told by the input itself, and where it cannot tell, reading fails and names
- * the option that decides.
+ * Options for parsing an input. Empty options are detected from the input. If detection is ambiguous, reading fails with a message that
+ * names the option to set.
  *
- * @param columns which column holds what
- * @param hasHeader true if a row has the names of the columns; JSON never has one
- * @param encoding of an input without a byte order mark; if empty it is UTF-8, or UTF-16 where that is plain to see
- * @param delimiter between fields: a character of ASCII
- * @param hasQuotes true if a field in double quotes may hold delimiters, line ends and doubled quotes
- * @param skipsBlanks true if blanks beside a delimiter are no part of the fields
- * @param hasBytea true if {@code \x} and hex digits are bytes, as PostgreSQL writes them; so it is in what {@code COPY} writes anyway
- * @param hasByteaAsText true if they are text in what {@code COPY} writes too
+ * @param columns the column mapping
+ * @param hasHeader true if the input has a header row; JSON never has one
+ * @param encoding used if there is no byte order mark; if empty, UTF-8 unless the input is evidently UTF-16
+ * @param delimiter the field separator, an ASCII character
+ * @param hasQuotes true if a double-quoted field may contain delimiters, line breaks and doubled quotes
+ * @param skipsBlanks true to strip spaces next to delimiters
+ * @param hasBytea true to decode {@code \x} followed by hex digits as PostgreSQL bytea; this is the default for {@code COPY} output
+ * @param hasByteaAsText true to keep such fields as text even in {@code COPY} output
  */
 public record ReadOptions(
         Columns columns,
@@ -32,7 +32,7 @@ public record ReadOptions(
         }
     }
 
-    /** In what {@code COPY} writes {@code \x} and hex digits are bytes. */
+    /** Creates options that decode bytea fields in {@code COPY} output. */
     public ReadOptions(
             Columns columns,
             boolean hasHeader,
@@ -44,7 +44,7 @@ public record ReadOptions(
         this(columns, hasHeader, encoding, delimiter, hasQuotes, skipsBlanks, hasBytea, false);
     }
 
-    /** Only the columns are known. */
+    /** Creates options that detect everything except the columns and the header. */
     public ReadOptions(Columns columns, boolean hasHeader) {
         this(columns, hasHeader, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false);
     }

@@ -1,11 +1,8 @@
 package dev.sluice.bulkload.build;
 
-/**
- * A row of the input. The sort key may be empty; a time to live of 0 is none. The arrays belong to the row and must not be
- * changed.
- */
+/** An input row. The sort key may be empty, and a TTL of 0 means no expiry. The row owns its arrays, which must not be modified. */
 public final class Row {
-    /** Longest time to live: beyond it the expiry would look like that of another version of values. */
+    /** The maximum TTL. A larger expiry would be mistaken for the header of another value version. */
     public static final long TTL_SECONDS_MAX = Integer.MAX_VALUE;
 
     private final byte[] hashKey;

@@ -5,9 +5,9 @@ import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import java.util.Arrays;
 
-/** Rows that were read at once from one file, in their order, each with its partition. */
+/** A batch of rows parsed from one file, in input order, each with its partition index. */
 public final class RowBlock {
-    /** A value of that length or more stays in its file. */
+    /** Values of at least this length are referenced by file offset instead of being copied. */
     static final int VALUE_IN_FILE_BYTES_MIN = 512;
 
     private static final int FIRST_ROWS = 256;
@@ -22,7 +22,7 @@ public final class RowBlock {
     private long valueBytesInFile;
     private int largestRowBytes;
 
-    /** @param firstBytes how much its rows may take, more or less */
+    /** Creates an empty block with an initial capacity of {@code firstBytes}. */
     public RowBlock(ValueFile file, int partitionCount, int firstBytes) {
         this.file = file;
         this.partitionCount = partitionCount;
@@ -30,9 +30,9 @@ public final class RowBlock {
     }
 
     /**
-     * Adds a row whose fields stand in a text.
+     * Adds a row whose fields are given as ranges of {@code text}.
      *
-     * @param place of the value in the file
+     * @param place offset of the value in the file
      */
     public void add(
             byte[] text,
@@ -80,7 +80,7 @@ public final class RowBlock {
         }
     }
 
-    /** Gives back the memory that it does not need. */
+    /** Shrinks the buffer to its used size. */
     public RowBlock trimmed() {
         bytes = Arrays.copyOf(bytes, used);
         return this;
@@ -90,7 +90,7 @@ public final class RowBlock {
         return file;
     }
 
-    /** Rows as {@link RowBytes} has them. */
+    /** The rows, in the layout of {@link RowBytes}. */
     public byte[] bytes() {
         return bytes;
     }

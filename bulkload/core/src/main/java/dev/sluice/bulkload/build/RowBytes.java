@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a row lies in memory: the lengths of key and value, the key, and the value. In place of a long value there may be its expiry and
- * where its data stands in a {@link ValueFile}.
+ * The in-memory layout of a row: key length, value length, key and value. A long value may be replaced by its expiry and the offset of its
+ * data in a {@link ValueFile}.
  */
 public final class RowBytes {
     /** The maximum size of a row, and of an input record. */
@@ -15,7 +15,7 @@ public final class RowBytes {
 
     public static final int LENGTHS_BYTES = 2 * Integer.BYTES;
 
-    /** Of what stands for a value that is in a file. */
+    /** Size of a reference to a value in a file. */
     static final int PLACE_BYTES = Integer.BYTES + Long.BYTES;
 
     private static final int IN_FILE = Integer.MIN_VALUE;
@@ -27,7 +27,7 @@ public final class RowBytes {
         putInt(block, offset + Integer.BYTES, valueLength);
     }
 
-    /** The same for a value whose data is in a file. */
+    /** Writes the lengths and the reference for a value whose data is in a file. */
     static void putPlace(byte[] block, int offset, int keyLength, int valueLength, int expireTs, long place) {
         putLengths(block, offset, keyLength, valueLength | IN_FILE);
         putInt(block, offset + LENGTHS_BYTES + keyLength, expireTs);
@@ -55,13 +55,13 @@ public final class RowBytes {
         return word(block, offset + LENGTHS_BYTES + keyLength(block, offset) + Integer.BYTES);
     }
 
-    /** Eight bytes from there on, the first in front. */
+    /** Reads a big-endian long. */
     public static long word(byte[] block, int offset) {
         return ((long) intAt(block, offset) << Integer.SIZE)
                 | Integer.toUnsignedLong(intAt(block, offset + Integer.BYTES));
     }
 
-    /** Byte by byte: a VarHandle is slow until it is compiled, and slow to compile, which is much of a short build. */
+    /** Avoids VarHandle, which is slow until compiled and slow to compile. That would dominate a short build. */
     private static int intAt(byte[] block, int at) {
         return block[at] << 24 | (block[at + 1] & 0xff) << 16 | (block[at + 2] & 0xff) << 8 | (block[at + 3] & 0xff);
     }
@@ -80,7 +80,7 @@ public final class RowBytes {
             byte[] value = new byte[length];
             int expireTs = expireTs(block, offset);
             if (expireTs != StoredValue.NEVER) {
-                // The header of any other row is zeros.
+                // The header of a row without expiry is all zeros.
                 StoredValue.putHeader(value, 0, expireTs);
             }
             int header = StoredValue.HEADER_BYTES;

@@ -6,21 +6,21 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** A format of input files. How they are packed and encoded is told by their first bytes. */
+/** An input file format. Compression and character encoding are detected from the first bytes. */
 @SuppressWarnings("InlineMeSuggester") // Error Prone's annotations are not a dependency
 public enum RowFormat {
-    /** Fields between commas; a field in double quotes may hold commas, line ends and doubled quotes. */
+    /** Comma-separated fields. A double-quoted field may contain commas, line breaks and doubled quotes. */
     CSV,
-    /** Fields between tabs. Quotes are text, unless it shows that a spreadsheet wrote them. */
+    /** Tab-separated fields. Quotes are literal unless the file was evidently written by a spreadsheet. */
     TSV,
-    /** A JSON object on each line; also objects over several lines, and arrays of them. */
+    /** One JSON object per line. Multi-line objects and arrays of objects are also accepted. */
     JSON_LINES,
-    /** What PostgreSQL's {@code COPY} writes: fields between tabs, {@code \N} for nothing, a backslash before special characters. */
+    /** The text format of PostgreSQL's {@code COPY}: tab-separated fields, {@code \N} for null, and backslash escapes. */
     POSTGRES,
-    /** Apache Parquet, for which a reader has to be installed: {@code bin/sluice plugin parquet}. */
+    /** Apache Parquet. Requires a plugin: {@code bin/sluice plugin parquet}. */
     PARQUET;
 
-    /** From the word on a command line: {@code csv}, {@code tsv}, {@code jsonl}, {@code postgres} or {@code parquet}. */
+    /** Parses a command-line format name: {@code csv}, {@code tsv}, {@code jsonl}, {@code postgres} or {@code parquet}. */
     public static RowFormat ofWord(String word) {
         return switch (word.toLowerCase(Locale.ROOT)) {
             case "csv" -> CSV;

@@ -3,28 +3,26 @@ package dev.sluice.bulkload.build;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Rows, one after the other. Owned by one thread. */
+/** A sequential reader of input rows. Not thread-safe. */
 public interface RowSource extends AutoCloseable {
     /** The next row, or null at the end. After a {@link BadRowException} it can be called again. */
     @Nullable
     Row next() throws IOException, BadRowException;
 
-    /** Line on which the last row began, from 1. */
+    /** The 1-based line on which the last row started. */
     long line();
 
-    /** Name of the input that has the last row; empty if there is only one. */
+    /** The name of the input that contained the last row; empty if there is only one input. */
     default String inputName() {
         return "";
     }
 
-    /** The last row as it stands in the input, also if it was a bad one; empty if the input has no text. */
+    /** The raw text of the last row, even if it was invalid; empty if the input is not a text format. */
     default byte[] lastText() {
         return new byte[0];
     }
 
-    /**
-     * Throws if the input is damaged, as far as that can be told soon: then that is why rows are bad. Nothing can be read afterwards.
-     */
+    /** Throws if a quick check finds the input corrupt, which would explain bad rows. The source cannot be read afterwards. */
     default void requireUndamaged() throws IOException {}
 
     /** Bytes of the input read so far. */
@@ -32,7 +30,7 @@ public interface RowSource extends AutoCloseable {
         return 0;
     }
 
-    /** Bytes of the whole input, 0 if that is not known. */
+    /** The total size of the input in bytes; 0 if unknown. */
     default long bytesTotal() {
         return 0;
     }

@@ -2,11 +2,11 @@ package dev.sluice.bulkload.build;
 
 import java.io.IOException;
 
-/** What has changed since a checkpoint cannot be told, or is too much to be worth it. All rows can be written. */
+/** The changes since the parent checkpoint are unknown, or too large for an incremental upload. A full upload is still possible. */
 public final class UnfitParentException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** @param message why, behind a name of the older checkpoint */
+    /** Creates an exception whose message gives the reason, phrased to follow the name of the parent checkpoint. */
     public UnfitParentException(String message) {
         super(message);
     }

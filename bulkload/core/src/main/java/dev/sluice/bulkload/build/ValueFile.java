@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An input file out of which long values are read only when they are written, in the order of their keys. Whoever needs it holds it; it is
- * closed when nobody does. Held and let go by one thread, read by several.
+ * An input file from which long values are read lazily, when they are written in key order. Reference-counted: the last close releases the
+ * file. Only one thread may hold and close it; several may read.
  */
 public final class ValueFile implements AutoCloseable {
-    /** A mapping has less than 2 GiB. */
+    /** A memory mapping must be smaller than 2 GiB. */
     private static final int MAPPED_BYTES = 1 << 30;
 
     private final Path path;
@@ -46,7 +46,7 @@ public final class ValueFile implements AutoCloseable {
         }
     }
 
-    /** Holds it for one more. */
+    /** Increments the reference count. */
     public ValueFile hold() {
         holders++;
         return this;
@@ -56,7 +56,7 @@ public final class ValueFile implements AutoCloseable {
         return attributes.size();
     }
 
-    /** Reads so many bytes, which must be there. */
+    /** Reads exactly {@code length} bytes. */
     public void read(long place, byte[] target, int offset, int length) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(target, offset, length);
         while (buffer.hasRemaining()) {
@@ -67,8 +67,8 @@ public final class ValueFile implements AutoCloseable {
     }
 
     /**
-     * Does the same for a few bytes anywhere in the file: to ask the system for them costs more than to copy them. If the file has become
-     * shorter Java throws an {@link InternalError}, here or a little later in the same thread.
+     * Reads through the memory mapping, which is cheaper than a system call for small random reads. If the file was truncated, the JVM
+     * throws an {@link InternalError}, here or slightly later in the same thread.
      */
     public void copy(long place, byte[] target, int offset, int length) {
         int copied = 0;
@@ -81,7 +81,7 @@ public final class ValueFile implements AutoCloseable {
         }
     }
 
-    /** Throws if somebody has written to the file since it was opened. One that was taken away is still open here, and as it was. */
+    /** Throws if the file was modified since it was opened. A deleted or replaced file passes, because the open file is unchanged. */
     public void requireSame() throws IOException {
         if (channel.size() != size()) {
             throw changed();

@@ -13,10 +13,10 @@ import java.util.SortedMap;
  *
  * <p>App id {@value #UNBOUND} means any app: such a set can be built before the app exists.
  *
- * @param manifestDigests {@link Manifest#digest} of each partition, in their order; empty if the set does not say. It shows
- *     that a description and the manifests are of the same build
- * @param savedApp of a checkpoint; empty for any other set
- * @param signature of all the rest, see {@link SetSignature}; empty if the set has none
+ * @param manifestDigests the {@link Manifest#digest} of each partition, by index; empty if not recorded. They prove that the description
+ *     and the manifests come from the same build
+ * @param savedApp the settings of the app if the set is a checkpoint; otherwise empty
+ * @param signature covers all other fields, see {@link SetSignature}; empty if the set is unsigned
  */
 public record BulkLoadInfo(
         int appId,
@@ -29,23 +29,23 @@ public record BulkLoadInfo(
     /** App id of a set that fits any app with the right number of partitions. */
     public static final int UNBOUND = 0;
 
-    /** The one version of values that can be loaded: expiry, timetag, data. A set that says nothing has it. */
+    /** The only loadable value version (expiry, timetag, data), and the default if a set names none. */
     public static final int VALUE_VERSION = 1;
 
     private static final String SAVED_APP = "checkpoint";
 
-    /** What stands for the partition count of a set that takes the place of another, see {@link #toJsonInSwitch}. */
+    /** The partition count written while a set is replacing another, see {@link #toJsonInSwitch}. */
     private static final int IN_SWITCH = 0;
 
-    /** Most partitions that an app, and so a set, can have. */
+    /** The maximum number of partitions of an app, and therefore of a set. */
     public static final int PARTITIONS_MAX = 131_072;
 
-    /** Largest description that is read; one of {@link #PARTITIONS_MAX} digests takes more than half of it. */
+    /** The maximum size of a description. {@link #PARTITIONS_MAX} digests take more than half of it. */
     public static final int BYTES_MAX = 16 * 1024 * 1024;
 
     private static final int DIGEST_CHARACTERS = 64;
 
-    /** Of all envs of a saved app; more than any app can have. */
+    /** Limit on the total length of a saved app's envs. It is above what any app can have. */
     private static final int ENV_CHARACTERS_MAX = 2 << 20;
 
     public BulkLoadInfo {
@@ -59,17 +59,17 @@ public record BulkLoadInfo(
         }
     }
 
-    /** A set of the value version that is loaded. */
+    /** Creates a description with the loadable value version. */
     public BulkLoadInfo(int appId, String appName, int partitionCount) {
         this(appId, appName, partitionCount, VALUE_VERSION);
     }
 
-    /** What says nothing of its manifests, as that of Pegasus. */
+    /** Creates a description without manifest digests, as Pegasus writes it. */
     public BulkLoadInfo(int appId, String appName, int partitionCount, int valueVersion) {
         this(appId, appName, partitionCount, valueVersion, List.of(), "");
     }
 
-    /** What saves no app. */
+    /** Creates the description of a set that is not a checkpoint. */
     public BulkLoadInfo(
             int appId,
             String appName,
@@ -80,18 +80,18 @@ public record BulkLoadInfo(
         this(appId, appName, partitionCount, valueVersion, manifestDigests, Optional.empty(), signature);
     }
 
-    /** The same as a checkpoint of that app. */
+    /** Returns a copy that describes a checkpoint of the given app. */
     public BulkLoadInfo withSavedApp(SavedApp app) {
         return new BulkLoadInfo(
                 appId, appName, partitionCount, valueVersion, manifestDigests, Optional.of(app), signature);
     }
 
-    /** Of a set that is made anew from the rows of this one, in so many partitions. */
+    /** Returns the description of a set rebuilt from this set's rows with the given partition count. */
     public BulkLoadInfo remade(int count) {
         return new BulkLoadInfo(appId, appName, count, VALUE_VERSION, List.of(), savedApp, "");
     }
 
-    /** The same with the digests of the manifests, by partition, and without a signature. */
+    /** Returns an unsigned copy with the digests of the given manifests, by partition. */
     public BulkLoadInfo withManifests(List<Manifest> manifests) {
         return new BulkLoadInfo(
                 appId,
@@ -107,7 +107,7 @@ public record BulkLoadInfo(
         return new BulkLoadInfo(appId, appName, partitionCount, valueVersion, manifestDigests, savedApp, text);
     }
 
-    /** Reads the JSON of the file at the path, which is for messages only. */
+    /** Parses a description. The path is used only in error messages. */
     public static BulkLoadInfo parse(String path, byte[] content) throws SourceException {
         SetJson json = SetJson.parse(path, content, BYTES_MAX);
         int appId = json.requireInt("app_id");
@@ -151,15 +151,15 @@ public record BulkLoadInfo(
         return Optional.of(new SavedApp(epoch, replicas, envs));
     }
 
-    /** True for the content of {@link #toJsonInSwitch}. */
+    /** Whether the content was written by {@link #toJsonInSwitch}. */
     public static boolean isInSwitch(String path, byte[] content) throws SourceException {
         return SetJson.parse(path, content, BYTES_MAX).requireInt("partition_count") == IN_SWITCH;
     }
 
     /**
-     * Refuses a manifest that is of another build than this description.
+     * Throws if a manifest comes from a different build than this description.
      *
-     * @param manifestPath for the message
+     * @param manifestPath used in the error message
      */
     public void requireManifest(String manifestPath, int partitionIndex, String digest) throws SourceException {
         if (!manifestDigests.isEmpty() && !manifestDigests.get(partitionIndex).equals(digest)) {
@@ -170,7 +170,7 @@ public record BulkLoadInfo(
         }
     }
 
-    /** Refuses a set that is for another app, another number of partitions, or another version of values. */
+    /** Throws if the set's app id, partition count or value version does not match the app. */
     public void requireFits(String path, int ofAppId, int ofPartitionCount) throws SourceException {
         if (appId != UNBOUND && appId != ofAppId) {
             throw inconsistent(path, "app_id is " + appId + ", the app's is " + ofAppId);
@@ -183,19 +183,19 @@ public record BulkLoadInfo(
         }
     }
 
-    /** The file's content. */
+    /** Serializes the description. */
     public byte[] toJson() {
         return toJson(Origin.UNKNOWN);
     }
 
-    /** The same with how it came to be. */
+    /** Serializes the description together with its origin. */
     public byte[] toJson(Origin origin) {
         return toJson(partitionCount, origin);
     }
 
     /**
-     * The file's content while manifests of an older set may be in their places: it is read as the same description, but has
-     * no partition count. So readers that would not look at the digests of the manifests find no set that fits an app.
+     * Serializes the description for the period in which an older set's manifests may still be in place. The partition count is written as
+     * 0, so readers that ignore manifest digests reject the set. This class parses it as the same description.
      */
     public byte[] toJsonInSwitch() {
         if (manifestDigests.isEmpty()) {
@@ -204,7 +204,7 @@ public record BulkLoadInfo(
         return toJson(IN_SWITCH, Origin.UNKNOWN);
     }
 
-    /** What a signature covers. */
+    /** The bytes that a signature covers. */
     byte[] toJsonWithoutChecksum() {
         return fields(partitionCount, Origin.UNKNOWN);
     }
@@ -219,7 +219,7 @@ public record BulkLoadInfo(
         json.put("app_id", appId);
         json.put("app_name", appName);
         json.put("partition_count", writtenPartitionCount);
-        // Behind the members that Pegasus knows: its reader stops at the first one that it does not.
+        // Must follow the fields that Pegasus knows, because its parser stops at the first unknown field.
         json.put("value_version", valueVersion);
         if (!manifestDigests.isEmpty()) {
             manifestDigests.forEach(json.putArray("manifests")::add);

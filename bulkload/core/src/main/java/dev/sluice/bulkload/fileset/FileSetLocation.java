@@ -3,10 +3,10 @@ package dev.sluice.bulkload.fileset;
 import dev.sluice.common.ErrorCode;
 
 /**
- * Where a file set lies in a store: {@code root/cluster/app}, as a start request names it.
+ * The location of a file set in a store: {@code root/cluster/app}, as given in a start request.
  *
- * <p>The root may have several elements, may be absolute, and may be empty; none of its elements is {@code .} or
- * {@code ..}. Cluster and app are one element each.
+ * <p>The root may have several elements, may be absolute, and may be empty; none of its elements is {@code .} or {@code ..}. Cluster and
+ * app are one element each.
  */
 public record FileSetLocation(String root, String cluster, String app) {
     /** Name of the file that describes the whole set. */
@@ -26,7 +26,7 @@ public record FileSetLocation(String root, String cluster, String app) {
         }
     }
 
-    /** The same, with the error that a client gets for names that it made up. */
+    /** Validates names supplied by a client. Invalid names fail with ERR_INVALID_PARAMETERS. */
     public static FileSetLocation parse(String root, String cluster, String app) throws SourceException {
         String fault = fault(withoutSlashesAtTheEnd(root), cluster, app);
         if (!fault.isEmpty()) {
@@ -39,7 +39,7 @@ public record FileSetLocation(String root, String cluster, String app) {
         return new FileSetLocation(root, cluster, app);
     }
 
-    /** Where the set lies whose directory that is: {@code <root>/<cluster>/<app>}. */
+    /** Parses a set's directory, {@code <root>/<cluster>/<app>}. */
     public static FileSetLocation ofDirectory(String directory) throws SourceException {
         String path = withoutSlashesAtTheEnd(directory);
         int app = path.lastIndexOf('/');
@@ -76,12 +76,12 @@ public record FileSetLocation(String root, String cluster, String app) {
         return partitionPath(partitionIndex) + "/" + MANIFEST_NAME;
     }
 
-    /** Where a manifest lies as well, while one of an older set may be in its place. */
+    /** The path of a manifest's second copy, used while an older set's manifest may still occupy the regular path. */
     public String manifestPath(int partitionIndex, String digest) {
         return partitionPath(partitionIndex) + "/" + manifestName(digest);
     }
 
-    /** Name of a manifest that is found by its digest. */
+    /** The file name of a manifest addressed by its digest. */
     public static String manifestName(String digest) {
         return MANIFEST_NAME + "-" + digest;
     }
@@ -96,7 +96,7 @@ public record FileSetLocation(String root, String cluster, String app) {
         }
         if (!root.isEmpty() && !root.equals("/")) {
             for (String element : (root.startsWith("/") ? root.substring(1) : root).split("/", -1)) {
-                // Directories of an operator may begin with a dot; what may not is a step up, or nowhere.
+                // Root elements may begin with a dot, but must not be "." or "..".
                 String fault = element.equals(".") || element.equals("..")
                         ? "leads elsewhere"
                         : PathElements.fault(element.replaceFirst("^\\.+(?=.)", ""), ELEMENT_CHARACTERS_MAX);

@@ -3,12 +3,12 @@ package dev.sluice.bulkload.fileset;
 import java.util.List;
 
 /**
- * What one checkpoint has added to the files of a partition: the rows that were new or changed then, and marks for those that were
- * gone. The first has all rows.
+ * The files that one checkpoint added to a partition: new and changed rows, and deletion markers for removed rows. The first layer contains
+ * all rows.
  *
- * @param files how many of the manifest's are its own, behind those of the layers before
- * @param rowBytes keys and values in them
- * @param keys files with the key of each of its rows and a digest of the value, by which the next checkpoint tells what has changed
+ * @param files the number of manifest files in this layer; they follow those of the earlier layers
+ * @param rowBytes total size of the keys and values in these files
+ * @param keys files with the key and a value digest of each row, from which the next checkpoint computes the changes
  */
 public record Layer(int files, long rowBytes, List<SstFile> keys) {
     public Layer {

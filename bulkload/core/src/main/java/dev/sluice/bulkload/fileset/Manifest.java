@@ -24,23 +24,21 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The files of one partition, in the order in which they are given to the engine: where two overlap, the later one wins.
- * A partition without files is valid.
+ * The files of one partition, in ingestion order: where two overlap, the later file wins. A partition without files is valid.
  *
- * @param files with rows
- * @param mergedRows how many rows there are once deletion marks and what they and later rows hide are gone; only where there are
- *     several layers or tombstones
- * @param layers which files came with which checkpoint, oldest first; empty if the set does not say. No load needs them
+ * @param files the data files
+ * @param mergedRows the row count after merging away deletion markers and shadowed rows; present only with several layers or tombstones
+ * @param layers the files added by each checkpoint, oldest first; empty if not recorded. Loads do not use them
  * @param tombstones how many keys of the merged files are recorded as deleted by a client; they are not counted as rows
  */
 public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer> layers, long tombstones) {
-    /** Largest manifest that is read. */
+    /** The maximum size of a manifest. */
     public static final int BYTES_MAX = 32 * 1024 * 1024;
 
-    /** Most files that a partition can have. */
+    /** The maximum number of files in a partition. */
     public static final int FILES_MAX = 100_000;
 
-    /** Most layers that are read; a checkpoint has far fewer. */
+    /** The parser's limit on layers. A real checkpoint has far fewer. */
     private static final int LAYERS_MAX = 1_000;
 
     private static final String FILES = "files";
@@ -64,35 +62,35 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         }
     }
 
-    /** Without tombstones. */
+    /** Creates a manifest without tombstones. */
     public Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer> layers) {
         this(files, mergedRows, layers, 0);
     }
 
-    /** Of files with rows only. */
+    /** Creates a manifest of plain data files. */
     public Manifest(List<SstFile> files) {
         this(files, OptionalLong.empty(), List.of());
     }
 
-    /** Of a checkpoint that has so many rows. */
+    /** Returns the manifest of a checkpoint with the given layers and row count. */
     public static Manifest ofLayers(List<SstFile> files, List<Layer> layers, long rows) {
         return new Manifest(files, layers.size() > 1 ? OptionalLong.of(rows) : OptionalLong.empty(), layers);
     }
 
-    /** The same files, which hold that many rows and tombstones once they are merged. Unchanged if there is no tombstone. */
+    /** Returns a copy with the given row and tombstone counts after merging, or this manifest if there are no tombstones. */
     public Manifest withTombstones(long rows, long count) {
         return count == 0 ? this : new Manifest(files, OptionalLong.of(rows), layers, count);
     }
 
     /**
-     * True if deletion marks or tombstones may be among the rows. They are right only where no other rows are below them: whoever adds the rows to
-     * others merges the files first.
+     * Whether the files may contain deletion markers or tombstones. These would hide existing rows, so the files must be merged before they
+     * are added to other data.
      */
     public boolean hasDeletionMarks() {
         return mergedRows.isPresent();
     }
 
-    /** All that the set has of the partition: {@link #files}, and behind them those of the layers' keys. */
+    /** All files of the partition: {@link #files}, followed by the key files of the layers. */
     public List<SstFile> allFiles() {
         return allFiles(files, layers);
     }
@@ -102,7 +100,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
                 .toList();
     }
 
-    /** The same with other names for {@link #allFiles}, which are made of their numbers, from 1. */
+    /** Returns a copy in which {@link #allFiles} are renamed according to their 1-based position. */
     public Manifest renamed(IntFunction<SstFileName> names) {
         AtomicInteger number = new AtomicInteger();
         UnaryOperator<SstFile> next = file -> file.renamed(names.apply(number.incrementAndGet()));
@@ -118,7 +116,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
                 tombstones);
     }
 
-    /** Reads the JSON of the file at the path, which is for messages only. */
+    /** Parses a manifest. The path is used only in error messages. */
     public static Manifest parse(String path, byte[] content) throws SourceException {
         Set<SstFileName> names = new HashSet<>();
         SetJson json = SetJson.parse(
@@ -188,12 +186,12 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         return layers;
     }
 
-    /** Bytes of all files with rows. */
+    /** The total size of the data files. */
     public long totalBytes() {
         return files.stream().mapToLong(SstFile::size).sum();
     }
 
-    /** How many rows there are; empty if the set does not say. */
+    /** The number of rows; empty if the set does not record it. */
     public OptionalLong rows() {
         if (mergedRows.isPresent()) {
             return mergedRows;
@@ -205,12 +203,12 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
                 : OptionalLong.empty();
     }
 
-    /** The entry of that name. */
+    /** Finds a data file by name. */
     public Optional<SstFile> find(SstFileName name) {
         return files.stream().filter(file -> file.name().equals(name)).findFirst();
     }
 
-    /** The file's content. */
+    /** Serializes the manifest. */
     public byte[] toJson() {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         write(content, layers);
@@ -224,7 +222,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
             json.writeStartObject();
             write(json, FILES, files);
             json.writeNumberField("file_total_size", totalBytes());
-            // Behind the members that Pegasus knows: its reader stops at the first one that it does not.
+            // Must follow the fields that Pegasus knows, because its parser stops at the first unknown field.
             if (mergedRows.isPresent()) {
                 json.writeNumberField(MERGED_ROWS, mergedRows.getAsLong());
             }
@@ -271,9 +269,9 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
     }
 
     /**
-     * What a load pins, in lower-case hex: two manifests with the same digest name the same files with the same content in
-     * the same order, however their JSON is laid out. It leaves out the layers, which no load needs, and has {@link #mergedRows}: so
-     * readers that know neither take a set of one layer, and refuse one of several. Likewise it has {@link #tombstones}.
+     * The digest that a load pins, in lower-case hex. Equal digests mean the same files, content and order, regardless of JSON formatting.
+     * It omits the layers, which loads do not use, but covers {@link #mergedRows} and {@link #tombstones}. Readers that know none of these
+     * fields therefore accept a set of one layer and reject a set with several layers or tombstones.
      */
     public String digest() {
         try {

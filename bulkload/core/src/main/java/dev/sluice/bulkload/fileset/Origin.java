@@ -3,10 +3,10 @@ package dev.sluice.bulkload.fileset;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 /**
- * How a checkpoint came to be. It stands in the description and says nothing of the rows: it is not signed, and copies need not keep it.
+ * The provenance of a checkpoint, stored in its description. It is informational: it is not signed, and copies may drop it.
  *
- * @param clusterId of the cluster that wrote it; empty if it does not say
- * @param parentEpoch of the checkpoint that its writers were to take unchanged rows from; 0 for none
+ * @param clusterId id of the cluster that wrote the checkpoint; empty if unknown
+ * @param parentEpoch epoch of the checkpoint whose files the writers were told to reuse; 0 for none
  */
 public record Origin(String clusterId, long parentEpoch) {
     public static final Origin UNKNOWN = new Origin("", 0);
@@ -14,7 +14,7 @@ public record Origin(String clusterId, long parentEpoch) {
     private static final String WRITER = "written_by";
     private static final String PARENT = "parent_epoch";
 
-    /** Reads the JSON of the description at the path, which is for messages only. */
+    /** Parses the origin from a description. The path is used only in error messages. */
     public static Origin parse(String path, byte[] content) throws SourceException {
         SetJson json = SetJson.parse(path, content, BulkLoadInfo.BYTES_MAX);
         return new Origin(json.textOr(WRITER, ""), json.has(PARENT) ? json.requireLong(PARENT) : 0);

@@ -1,12 +1,12 @@
 package dev.sluice.bulkload.fileset;
 
-/** The rules for one element of a path in a store. */
+/** Validates single elements of store paths. */
 final class PathElements {
     private static final int SHOWN_CHARACTERS_MAX = 80;
 
     private PathElements() {}
 
-    /** What is wrong with the name as one element of a path; empty if nothing is. */
+    /** Returns why the name is not a valid path element; empty if it is valid. */
     static String fault(String name, int charactersMax) {
         if (name.isEmpty()) {
             return "is empty";
@@ -32,7 +32,7 @@ final class PathElements {
         return "";
     }
 
-    /** The name as it can be shown in a message: quoted, bounded, without control characters. */
+    /** Formats a name for an error message: quoted, truncated and without control characters. */
     static String printable(String name) {
         StringBuilder shown = new StringBuilder("'");
         for (int i = 0; i < Math.min(name.length(), SHOWN_CHARACTERS_MAX); i++) {

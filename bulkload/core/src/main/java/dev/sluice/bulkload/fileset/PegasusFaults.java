@@ -3,13 +3,13 @@ package dev.sluice.bulkload.fileset;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Why Pegasus itself cannot load a set that is right for Sluice. */
+/** Finds the reasons why Pegasus cannot load a set that is valid for Sluice. */
 public final class PegasusFaults {
     private static final int PARTITIONS_SHOWN_MAX = 5;
 
     private PegasusFaults() {}
 
-    /** What the description and the manifests tell; empty if nothing is against it. */
+    /** Returns the incompatibilities visible in the description and the manifests; empty if there are none. */
     public static List<String> of(BulkLoadInfo info, List<Manifest> manifests) {
         List<String> faults = new ArrayList<>();
         if (info.appId() == BulkLoadInfo.UNBOUND) {

@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.fileset;
 
-/** Who can mend an error of a file set. */
+/** Classifies a file set error by how it can be fixed. */
 public enum Remedy {
-    /** The file set itself is wrong: it has to be made again, or named correctly. Every replica would fail. */
+    /** The file set is invalid and must be rebuilt, or its location corrected. Every replica would fail. */
     FIX_THE_SOURCE,
-    /** Nothing may be wrong: the store did not answer as it should. Trying again later may help. */
+    /** The store failed, but the set may be intact. A retry may succeed. */
     RETRY,
-    /** One node's disk or memory: another replica would not fail. */
+    /** One node's disk or memory failed. Other replicas are not affected. */
     NODE
 }

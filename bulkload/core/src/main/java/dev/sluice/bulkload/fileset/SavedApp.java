@@ -5,14 +5,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the description of a set says of the app whose rows it saves, so that a restored one is like it.
+ * The app settings stored in a checkpoint's description, from which a restore recreates the app.
  *
- * @param epoch of the checkpoint
- * @param maxReplicaCount members that each partition of the app should have
- * @param envs of the app
+ * @param epoch epoch of the checkpoint
+ * @param maxReplicaCount the app's replication factor
+ * @param envs the app's envs
  */
 public record SavedApp(long epoch, int maxReplicaCount, SortedMap<String, String> envs) {
-    /** Of what is read: more than an app can have. */
+    /** The parser's limit, which is above what any app can have. */
     static final int ENVS_MAX = 10_000;
 
     public SavedApp {

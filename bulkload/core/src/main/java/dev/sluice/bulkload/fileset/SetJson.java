@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** One JSON object of a file set, read strictly: all that is asked for must be there, with exactly that type. */
+/** A strict reader for one JSON object of a file set. Required fields must be present and have exactly the requested type. */
 final class SetJson {
-    /** No member is repeated, nothing stands behind the object, nesting and lengths are bounded. */
+    /** Rejects duplicate fields, and limits nesting depth and string length. */
     static final ObjectMapper MAPPER = new ObjectMapper(JsonFactory.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             // The factory would keep the field names of every file that it has ever read.
@@ -39,12 +39,12 @@ final class SetJson {
         this.node = node;
     }
 
-    /** Parses the bytes of the file at the path, which is for messages only. */
+    /** Parses a file's content. The path is used only in error messages. */
     static SetJson parse(String path, byte[] content, int bytesMax) throws SourceException {
         return parse(path, content, bytesMax, Map.of());
     }
 
-    /** The same with converters for long arrays, whose results {@link #requireConverted} returns. */
+    /** Parses with converters for long arrays, whose results {@link #requireConverted} returns. */
     static SetJson parse(String path, byte[] content, int bytesMax, Map<String, JsonTree.Converter> converters)
             throws SourceException {
         if (content.length > bytesMax) {
@@ -65,7 +65,7 @@ final class SetJson {
         return new SetJson(path, "", node);
     }
 
-    /** A non-negative integer, not a text and without a fraction. */
+    /** Reads a non-negative integer. Strings and fractions are rejected. */
     long requireLong(String member) throws SourceException {
         JsonNode value = require(member);
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
@@ -86,7 +86,7 @@ final class SetJson {
         return node.has(member);
     }
 
-    /** An array of texts; empty if the member is not there. */
+    /** Reads an array of strings; empty if the field is absent. */
     List<String> textsOr(String member, int countMax) throws SourceException {
         List<String> texts = new ArrayList<>();
         if (node.has(member)) {
@@ -120,7 +120,6 @@ final class SetJson {
         return value.textValue();
     }
 
-    /** An array of objects. */
     SetJson[] requireObjects(String member, int countMax) throws SourceException {
         JsonNode value = require(member);
         if (!value.isArray()) {
@@ -163,7 +162,7 @@ final class SetJson {
         return new SetJson(path, where + member + ".", value);
     }
 
-    /** An object whose members are all texts. */
+    /** Reads an object whose values are all strings. */
     SortedMap<String, String> requireTexts(String member, int countMax) throws SourceException {
         SetJson object = requireObject(member);
         if (object.node.size() > countMax) {

@@ -15,8 +15,8 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 
 /**
- * Who made a set: an Ed25519 signature (RFC 8032) in the description, of all its other members. Since these have the digests
- * of all manifests, and a manifest the MD5 and CRC32C of each file, nobody else can change any of them unnoticed.
+ * Signs and verifies file sets. The description holds an Ed25519 signature (RFC 8032) of its other fields. These include the digests of all
+ * manifests, which in turn hold the MD5 and CRC32C of each file, so any modification is detected.
  */
 public final class SetSignature {
     private static final String ALGORITHM = "Ed25519";
@@ -26,8 +26,8 @@ public final class SetSignature {
     private SetSignature() {}
 
     /**
-     * Reads a private key: PKCS #8 in PEM, as {@code openssl genpkey -algorithm ed25519} writes it. Throws {@link
-     * IllegalArgumentException} if it is no such key; nothing of its content is in the message.
+     * Reads a PKCS #8 private key in PEM format, as written by {@code openssl genpkey -algorithm ed25519}. Throws {@link
+     * IllegalArgumentException} if the key is invalid; the message never includes the file's content.
      */
     public static PrivateKey readPrivateKey(Path file) throws IOException {
         if (Files.size(file) > KEY_FILE_BYTES_MAX) {
@@ -46,8 +46,8 @@ public final class SetSignature {
     }
 
     /**
-     * Reads a public key: the lines between {@code BEGIN} and {@code END PUBLIC KEY} of a PEM file as one word. Throws {@link
-     * IllegalArgumentException} if it is none.
+     * Parses a public key, given as the concatenated lines between {@code BEGIN} and {@code END PUBLIC KEY} of a PEM file. Throws {@link
+     * IllegalArgumentException} if the key is invalid.
      */
     public static PublicKey parsePublicKey(String base64) {
         try {
@@ -61,7 +61,7 @@ public final class SetSignature {
         }
     }
 
-    /** The description with a signature. It must have the digests of the manifests. */
+    /** Returns a signed copy of the description, which must contain the manifest digests. */
     public static BulkLoadInfo sign(BulkLoadInfo info, PrivateKey key) {
         if (info.manifestDigests().isEmpty()) {
             throw new IllegalArgumentException(info.appName() + ": a set without digests of its manifests is signed");
@@ -76,7 +76,7 @@ public final class SetSignature {
         }
     }
 
-    /** Refuses a set that is not signed with the key that belongs to this one. */
+    /** Throws unless the set has a valid signature for the given public key. */
     public static void requireSigned(String infoPath, BulkLoadInfo info, PublicKey key) throws SourceException {
         if (info.signature().isEmpty() || info.manifestDigests().isEmpty()) {
             throw refusal(infoPath, "is not signed, expected a signature with the key that is configured");

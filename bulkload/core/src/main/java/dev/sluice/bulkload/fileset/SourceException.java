@@ -4,8 +4,8 @@ import dev.sluice.common.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file set, or a file of it, cannot be used. The message names the file and the reason; the code is what clients see,
- * the remedy who can mend it.
+ * A file set or one of its files is unusable. The message names the file and the reason, the code is returned to clients, and the remedy
+ * says how the error can be fixed.
  */
 public final class SourceException extends Exception {
     private final String file;
@@ -25,23 +25,23 @@ public final class SourceException extends Exception {
         this.remedy = remedy;
     }
 
-    /** The content is wrong, whoever reads it. */
+    /** Returns an exception for corrupt content, which fails on every node. */
     public static SourceException damaged(String file, String reason) {
         return new SourceException(file, reason, ErrorCode.ERR_CORRUPTION, Remedy.FIX_THE_SOURCE);
     }
 
-    /** This node could not read or write its own disk. */
+    /** Returns an exception for a failure of this node's own disk. */
     public static SourceException ofNode(String file, Throwable cause) {
         String reason = cause.getMessage() == null ? cause.toString() : cause.getMessage();
         return new SourceException(file, reason, ErrorCode.ERR_FILE_OPERATION_FAILED, Remedy.NODE, cause);
     }
 
-    /** Path in the store, or name, of what is wrong. */
+    /** The store path or name of the affected file. */
     public String file() {
         return file;
     }
 
-    /** What is wrong with it, without the file. */
+    /** The message without the file name. */
     public String reason() {
         return reason;
     }

@@ -4,16 +4,16 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * What a manifest of ours says of a file beyond what Pegasus reads. It lets people see what a set holds without reading it, and
- * replicas compare the checksum in place of the MD5, which one of them compares for all. No load needs it.
+ * Optional per-file statistics that Sluice adds to the Pegasus manifest format. They summarize a set without reading it, and let replicas
+ * compare the CRC32C while one member checks the MD5 for the group. Loads also work without them.
  *
- * @param rows in the file, 1 or more
- * @param crc32c of all bytes of the file
+ * @param rows number of rows in the file, at least 1
+ * @param crc32c checksum of the whole file
  * @param firstKey stored key of the first row in lower-case hex; empty if it is longer than {@link #KEY_BYTES_MAX}
- * @param lastKey of the last row, likewise
- * @param rowsThatExpire those that do not last for ever
- * @param firstExpiry when the first of them expires, in seconds since 2016; 0 if none does
- * @param lastExpiry when the last of them does
+ * @param lastKey stored key of the last row, in the same format
+ * @param rowsThatExpire number of rows with a TTL
+ * @param firstExpiry earliest expiry, in seconds since 2016; 0 if no row expires
+ * @param lastExpiry latest expiry, in the same unit
  */
 public record SstFacts(
         long rows,
@@ -23,7 +23,7 @@ public record SstFacts(
         long rowsThatExpire,
         long firstExpiry,
         long lastExpiry) {
-    /** Longer keys are left out. */
+    /** Longer keys are not recorded. */
     public static final int KEY_BYTES_MAX = 1024;
 
     private static final long EXPIRY_MAX = 0xffff_ffffL;
@@ -36,7 +36,7 @@ public record SstFacts(
         }
     }
 
-    /** As it stands in a manifest; empty if the key is too long for one. */
+    /** Formats a key for a manifest; empty if the key is too long. */
     public static String text(byte[] key) {
         return key.length > KEY_BYTES_MAX ? "" : HEX.formatHex(key);
     }
@@ -45,7 +45,7 @@ public record SstFacts(
         return new SstFacts(rows, crc, firstKey, lastKey, rowsThatExpire, firstExpiry, lastExpiry);
     }
 
-    /** Reads the members of a manifest's entry; empty if they are not all there as they should be: others may have such names. */
+    /** Parses a manifest entry. Returns empty if any field is missing or invalid, because other tools may use the same field names. */
     static Optional<SstFacts> parse(SetJson entry) {
         if (!entry.has("rows")) {
             return Optional.empty();
@@ -75,7 +75,7 @@ public record SstFacts(
         return seconds;
     }
 
-    /** As it stands in a manifest. */
+    /** Formats the checksum for a manifest. */
     String crc32cText() {
         return HEX.toHexDigits(crc32c);
     }

@@ -3,9 +3,9 @@ package dev.sluice.bulkload.fileset;
 import java.util.Optional;
 
 /**
- * What a manifest says of one file: its name, exact size in bytes, and MD5 in lower-case hex, empty if the set has none.
+ * A manifest entry: file name, exact size in bytes, and MD5 in lower-case hex (empty if the set has none).
  *
- * @param facts empty in a set that others made
+ * @param facts empty in sets built by other tools
  */
 public record SstFile(SstFileName name, long size, String md5, Optional<SstFacts> facts) {
     public SstFile {
@@ -17,12 +17,12 @@ public record SstFile(SstFileName name, long size, String md5, Optional<SstFacts
         }
     }
 
-    /** What every set says. */
+    /** Creates an entry with only the fields that every set has. */
     public SstFile(SstFileName name, long size, String md5) {
         this(name, size, md5, Optional.empty());
     }
 
-    /** False if the set does not say what the file's content must be. */
+    /** Whether the manifest records an MD5 for the file. */
     public boolean hasMd5() {
         return !md5.isEmpty();
     }

@@ -1,16 +1,16 @@
 package dev.sluice.bulkload.fileset;
 
 /**
- * Name of a file in a partition's directory: one element of a path, so that it can never lead out of a directory.
+ * The name of a file in a partition's directory. It is a single path element, so it cannot escape the directory.
  *
- * <p>Names that begin with a dot, end in {@value #PART_SUFFIX} or are that of the manifest are taken by what lies beside
- * the files, on disk and in the store.
+ * <p>The manifest's name, names that begin with a dot and names that end in {@value #PART_SUFFIX} are reserved for auxiliary files on disk
+ * and in the store.
  */
 public record SstFileName(String value) implements Comparable<SstFileName> {
-    /** Longest name in characters. With what is added to it, it is still a file name on every disk. */
+    /** The maximum length in characters. It leaves room for prefixes and suffixes on any file system. */
     public static final int CHARACTERS_MAX = 200;
 
-    /** Ends the name of a file that is not complete. */
+    /** The suffix of an incomplete file. */
     public static final String PART_SUFFIX = ".part";
 
     public SstFileName {
@@ -20,7 +20,7 @@ public record SstFileName(String value) implements Comparable<SstFileName> {
         }
     }
 
-    /** Checks a name that a manifest gives. Throws {@link SourceException} with the manifest's path and the name. */
+    /** Validates a name from a manifest. Throws {@link SourceException} with the manifest's path and the name. */
     static SstFileName parse(String manifestPath, String name) throws SourceException {
         String fault = fault(name);
         if (!fault.isEmpty()) {

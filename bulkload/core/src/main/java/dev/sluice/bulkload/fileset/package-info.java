@@ -1,8 +1,8 @@
 /**
- * What a file set is: its description, its manifests, the names and paths of its files.
+ * The file set format: description, manifests, and file names and paths. Start with {@link dev.sluice.bulkload.fileset.Manifest}.
  *
- * <p>A file set holds the data of one app, one directory per partition with SST files and a manifest. The layout and the
- * JSON are those of Pegasus. Everything that is read here comes from outside and is checked; nothing here does I/O.
+ * <p>A file set holds the data of one app, with one directory of SST files and a manifest per partition. The layout and the JSON are those
+ * of Pegasus. All parsed input is untrusted and validated. This package does not access stores.
  */
 @NullMarked
 package dev.sluice.bulkload.fileset;

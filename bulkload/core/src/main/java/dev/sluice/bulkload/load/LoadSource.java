@@ -3,11 +3,11 @@ package dev.sluice.bulkload.load;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 
 /**
- * Where a load's file set lies.
+ * The location of a load's file set.
  *
  * @param provider name of a {@code [block_service.<name>]} section
- * @param root below the provider's own root
- * @param app name that the app had when the load was started: a rename moves no files
+ * @param root relative to the provider's root
+ * @param app the app's name when the load started; renaming an app does not move files
  */
 public record LoadSource(String provider, String root, String cluster, String app) {
     public FileSetLocation location() {

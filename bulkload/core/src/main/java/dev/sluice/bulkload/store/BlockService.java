@@ -8,7 +8,7 @@ public record BlockService(String name, String type, List<String> args) {
         args = List.copyOf(args);
     }
 
-    /** From the two texts of the section; the arguments are separated by spaces. */
+    /** Creates a service from a section's values. The arguments are separated by spaces. */
     public static BlockService of(String name, String type, String args) {
         return new BlockService(
                 name, type, args.isBlank() ? List.of() : List.of(args.trim().split("\\s+")));

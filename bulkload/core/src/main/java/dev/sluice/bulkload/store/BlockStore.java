@@ -7,50 +7,50 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Files under paths. Elements of a path are separated by {@code /}; none is empty, {@code .} or {@code ..}.
+ * A store of files addressed by path. Path elements are separated by {@code /}; none is empty, {@code .} or {@code ..}.
  *
- * <p>Safe for use by several threads. No call waits longer than the store's own time-out.
+ * <p>Implementations are thread-safe. No call blocks longer than the store's own timeout.
  */
 public interface BlockStore extends AutoCloseable {
     /** Size in bytes of a file. Fails with NOT_FOUND if there is none. */
     long size(String path) throws BlockStoreException;
 
     /**
-     * Opens a part of a file for reading. Fails with NOT_FOUND if there is no such file, at once or with the first read.
+     * Opens a byte range of a file. If the file does not exist, this call or the first read fails with NOT_FOUND.
      *
-     * <p>The stream ends after that many bytes, or earlier where the file ends or the store breaks off: whoever reads counts.
-     * What its reads throw is a {@link BlockStoreException}. Closing it from another thread ends a read that waits.
+     * <p>The stream may end early, at the end of the file or when the store aborts, so the caller must count the bytes. Reads throw {@link
+     * BlockStoreException}. Closing the stream from another thread unblocks a pending read.
      */
     InputStream open(String path, long offset, long length) throws BlockStoreException;
 
-    /** Names, not paths, of files and directories in a directory, sorted; empty if it does not exist. */
+    /** Returns the sorted names, not paths, of a directory's files and subdirectories; empty if the directory does not exist. */
     List<String> list(String directory) throws BlockStoreException;
 
-    /** Begins to write a file, replacing one of that path. Nothing is to be seen of it before its commit. */
+    /** Starts writing a file, which replaces any existing file. It is invisible until it is committed. */
     BlockWriter create(String path) throws BlockStoreException;
 
     /**
-     * Takes over a local file that is complete, as the file of that path, replacing one. The local file may be gone
-     * afterwards. This is the way that costs the least where the store is on the same disk.
+     * Moves or uploads a complete local file to the path, replacing any existing file. The local file may no longer exist afterwards. This
+     * is the cheapest way to add a file if the store is on the same disk.
      */
     void take(Path localFile, String path) throws BlockStoreException;
 
     /**
-     * Makes a copy of a file within the store, replacing one of that path; whole or not at all. The store does it by itself where it
-     * can. Fails with NOT_FOUND if there is no such file.
+     * Atomically copies a file within the store, replacing any existing file. Uses a server-side copy where possible. Fails with NOT_FOUND
+     * if the source does not exist.
      */
     void copy(String from, String to) throws BlockStoreException;
 
     /**
-     * Has the content of a file, which nobody changes any more, under another path too, replacing a file there. It costs next to
-     * nothing, and either of the two may be deleted. Fails with PERMANENT if the store cannot do that; {@link #copy} can then.
+     * Makes an immutable file available under a second path at negligible cost, replacing any existing file. Either path can be deleted
+     * independently. Fails with PERMANENT if the store does not support this; use {@link #copy} instead.
      */
     default void link(String from, String to) throws BlockStoreException {
         throw new BlockStoreException(
                 BlockStoreException.Kind.PERMANENT, from + ": the store does not copy files by itself");
     }
 
-    /** True if {@link #copy} costs less than writing the file anew: its bytes do not pass through this machine. */
+    /** Whether {@link #copy} runs server-side, which is cheaper than uploading the file again. */
     default boolean copiesByItself() {
         return false;
     }
@@ -59,22 +59,19 @@ public interface BlockStore extends AutoCloseable {
     void delete(String path) throws BlockStoreException;
 
     /**
-     * Where a file lies on a file system of this machine, with all links resolved; empty if it does not, or if the store
-     * cannot tell. Fails with NOT_FOUND if there is no such file.
+     * Returns the file's real path on a local file system, with symbolic links resolved; empty if the file is not local or the store cannot
+     * tell. Fails with NOT_FOUND if the file does not exist.
      */
     default Optional<Path> localFile(String path) throws BlockStoreException {
         return Optional.empty();
     }
 
-    /**
-     * How long the store is asked again while it fails in ways that may go away by themselves, as whoever set it up said; empty:
-     * as long as is usual for what is asked.
-     */
+    /** The configured time for which transient failures are retried; empty to use the caller's default. */
     default OptionalLong retryMs() {
         return OptionalLong.empty();
     }
 
-    /** Where the path is, as a person would look for it. */
+    /** Returns the full location of a path in human-readable form. */
     String describe(String path);
 
     @Override

@@ -3,15 +3,15 @@ package dev.sluice.bulkload.store;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A store did not do what it was asked. The message has the path and the store's own words. */
+/** A store operation failed. The message contains the path and the store's own error message. */
 public final class BlockStoreException extends IOException {
-    /** Whether asking again can help. */
+    /** Classifies a failure by whether a retry can help. */
     public enum Kind {
-        /** There is no such file. With stores that list before they serve, asking again may help a little. */
+        /** The file does not exist. A few retries may help with stores that list a file before they serve it. */
         NOT_FOUND,
-        /** The store may answer next time: time-out, throttling, reset connection, short read. */
+        /** A retry may succeed: timeout, throttling, connection reset or short read. */
         TRANSIENT,
-        /** The same question will get the same answer: forbidden, a path outside the store, a broken disk. */
+        /** A retry will fail again: access denied, a path outside the store or a broken disk. */
         PERMANENT
     }
 
@@ -32,7 +32,7 @@ public final class BlockStoreException extends IOException {
         this.isDenied = isDenied;
     }
 
-    /** The store answers, and does not let this user do that. */
+    /** Returns an exception for an operation that the store denies to this user. */
     public static BlockStoreException denied(String message, @Nullable Throwable cause) {
         return new BlockStoreException(Kind.PERMANENT, message, cause, true);
     }
@@ -41,7 +41,7 @@ public final class BlockStoreException extends IOException {
         return kind;
     }
 
-    /** True if it may be in order for all that this user knows. */
+    /** Whether access was denied, which says nothing about the state of the file. */
     public boolean isDenied() {
         return isDenied;
     }

@@ -3,22 +3,22 @@ package dev.sluice.bulkload.store;
 import java.net.URI;
 import java.util.List;
 
-/** Makes stores of one type. Implementations outside this module are found as services. */
+/** A factory for stores of one type. Implementations outside this module are discovered as Java services. */
 public interface BlockStoreType {
-    /** What a section gives as its type, such as {@code local_service}. */
+    /** The type name used in configuration sections, such as {@code local_service}. */
     String name();
 
-    /** Scheme of the URIs that lead to stores of this type, such as {@code s3}. */
+    /** The URI scheme of stores of this type, such as {@code s3}. */
     String scheme();
 
-    /** Opens a store. Throws {@link IllegalArgumentException} if the arguments are not right for it. */
+    /** Opens a store. Throws {@link IllegalArgumentException} if the arguments are invalid. */
     BlockStore open(BlockService service) throws BlockStoreException;
 
     /**
-     * The store that a URI of the {@link #scheme} leads to, as a section would name it. The path of the URI is one in that
-     * store. Throws {@link IllegalArgumentException} if the URI does not say enough.
+     * Converts a URI with this {@link #scheme} to the equivalent configuration section. The URI's path is a path within that store. Throws
+     * {@link IllegalArgumentException} if the URI is incomplete.
      *
-     * @param args of a section, in addition to what the URI says
+     * @param args section arguments to add to those derived from the URI
      */
     BlockService serviceOf(URI uri, List<String> args);
 }

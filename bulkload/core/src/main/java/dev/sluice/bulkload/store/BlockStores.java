@@ -14,21 +14,21 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The stores that a process knows by name. Each is opened when it is first asked for, and then shared. */
+/** A registry of a process's named stores. Each store is opened on first use and then shared. */
 public final class BlockStores implements AutoCloseable {
-    /** What a client is told about a name that is not configured, or does not work. */
+    /** The error text that clients see for a store that is not configured or cannot be opened. */
     public static final String INVALID_PROVIDER = "invalid file_provider";
 
     private final Map<String, BlockService> services = new ConcurrentSkipListMap<>();
 
     private final Map<String, BlockStoreType> types = new TreeMap<>();
     private final Map<String, BlockStore> open = new ConcurrentSkipListMap<>();
-    /** Held while the store of that name is opened, which may hang. */
+    /** One lock per store, held while opening it, because opening may hang. */
     private final Map<String, Object> openingLocks = new ConcurrentSkipListMap<>();
 
     /**
-     * Stores of those sections. Throws {@link IllegalArgumentException} if a section's type is unknown, so that a server
-     * refuses to start with it.
+     * Creates a registry of the given sections. Throws {@link IllegalArgumentException} for an unknown type, so that a misconfigured server
+     * does not start.
      */
     public BlockStores(Collection<BlockService> services) {
         addType(new LocalBlockStore.Type());
@@ -43,7 +43,7 @@ public final class BlockStores implements AutoCloseable {
         }
     }
 
-    /** Those of a server. A type that it does not have is a {@link ConfigException}, which ends its start with one line. */
+    /** Creates a server's registry. An unknown type throws {@link ConfigException}, which aborts startup with a one-line message. */
     public static BlockStores configured(Collection<BlockService> services) {
         try {
             return new BlockStores(services);
@@ -65,8 +65,8 @@ public final class BlockStores implements AutoCloseable {
     }
 
     /**
-     * The store of that name. Fails with ERR_INVALID_PARAMETERS and {@value #INVALID_PROVIDER} in the reason if there is
-     * none, or it cannot be opened.
+     * Returns the named store. Fails with ERR_INVALID_PARAMETERS and {@value #INVALID_PROVIDER} in the reason if it is not configured or
+     * cannot be opened.
      */
     public BlockStore require(String name) throws SourceException {
         BlockStore known = open.get(name);
@@ -100,25 +100,25 @@ public final class BlockStores implements AutoCloseable {
         return opened;
     }
 
-    /** How long the store of that name is asked again while it fails, if its section says so. Opens nothing. */
+    /** Returns the named store's retry duration, if configured. Does not open the store. */
     public OptionalLong retryMs(String name) {
         BlockService service = services.get(name);
         return service == null ? OptionalLong.empty() : PatientStore.retryMs(service);
     }
 
-    /** True if the store of that name is reached over the network, and is not a directory of this machine. Opens nothing. */
+    /** Whether the named store is a network service rather than a local directory. Does not open the store. */
     public boolean isRemote(String name) {
         BlockService service = services.get(name);
         BlockStoreType type = service == null ? null : types.get(service.type());
         return type != null && !type.scheme().equals("file");
     }
 
-    /** A place that a person named by a URI or an absolute path, in the words of a start request. */
+    /** A URI or absolute path, resolved to the provider and path of a start request. */
     public record Place(String provider, String path) {}
 
     /**
-     * Finds the store that has a place: {@code s3://bucket/path}, {@code hdfs://name node/path}, or an absolute path. Of several the
-     * one that is nearest. Fails with ERR_INVALID_PARAMETERS if no section leads there.
+     * Finds the store that contains {@code s3://bucket/path}, {@code hdfs://name node/path} or an absolute path. The longest matching
+     * prefix wins. Fails with ERR_INVALID_PARAMETERS if no configured store matches.
      */
     public Place find(String place) throws SourceException {
         String wanted = place.replaceFirst("^file:(//)?", "").replaceFirst("(?<=.)/+$", "");
@@ -130,7 +130,7 @@ public final class BlockStores implements AutoCloseable {
             String name = service.name();
             BlockStoreType type = types.get(service.type());
             if (type != null && !type.scheme().equals(scheme)) {
-                // Not opened for that: it may take long.
+                // Do not open a store just to describe it: opening may be slow.
                 beginnings
                         .append(", ")
                         .append(name)

@@ -12,32 +12,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where checkpoints of apps lie: each is the file set {@code <directory>/<epoch>/<app>}. One without a description is not
- * complete, and no command restores it.
+ * A store directory of app checkpoints, each of which is the file set {@code <directory>/<epoch>/<app>}. A checkpoint without a description
+ * is incomplete and cannot be restored.
  */
 public record CheckpointDirectory(BlockStore store, String path) {
     private static final Pattern EPOCH = Pattern.compile("[1-9][0-9]{0,17}");
 
     private static final Pattern EPOCH_PATH = Pattern.compile("(.*)/(" + EPOCH + ")");
 
-    /** Where a checkpoint lies or will lie. */
+    /** Returns the location of a checkpoint, which need not exist yet. */
     public static FileSetLocation location(String path, long epoch, String app) {
         return new FileSetLocation(path, Long.toString(epoch), app);
     }
 
     /**
-     * What there is of an app under an epoch.
+     * An app's checkpoint directory for one epoch.
      *
-     * @param isComplete it has a description
+     * @param isComplete the directory contains a description
      */
     public record Entry(long epoch, FileSetLocation location, boolean isComplete) {
-        /** One that is complete. */
+        /** Creates the entry of a complete checkpoint. */
         public Entry(long epoch, FileSetLocation location) {
             this(epoch, location, true);
         }
     }
 
-    /** All that are complete, the newest first. */
+    /** Lists the complete checkpoints, newest first. */
     public List<Entry> list() throws BlockStoreException {
         List<Entry> entries = new ArrayList<>();
         for (long epoch : epochs()) {
@@ -46,7 +46,7 @@ public record CheckpointDirectory(BlockStore store, String path) {
         return entries;
     }
 
-    /** Those under which there is anything, the newest first. */
+    /** Lists the epoch directories, newest first. */
     public List<Long> epochs() throws BlockStoreException {
         return store.list(path).stream()
                 .filter(name -> EPOCH.matcher(name).matches())
@@ -55,7 +55,7 @@ public record CheckpointDirectory(BlockStore store, String path) {
                 .toList();
     }
 
-    /** What there is under an epoch, complete or not, by app. */
+    /** Lists the complete and incomplete checkpoints of an epoch, by app. */
     public List<Entry> at(long epoch) throws BlockStoreException {
         List<Entry> entries = new ArrayList<>();
         for (String app : store.list((path.equals("/") ? "" : path) + "/" + epoch)) {
@@ -63,7 +63,7 @@ public record CheckpointDirectory(BlockStore store, String path) {
             try {
                 location = FileSetLocation.parse(path, Long.toString(epoch), app);
             } catch (SourceException e) {
-                continue; // no name of an app: a file of somebody else
+                continue; // not a valid app name, so an unrelated file
             }
             List<String> names = store.list(location.directory());
             if (!names.isEmpty()) {
@@ -81,7 +81,7 @@ public record CheckpointDirectory(BlockStore store, String path) {
      */
     public record Selection(CheckpointDirectory directory, long epoch, String app) {}
 
-    /** Resolves a path that ends in {@code /<epoch>} or {@code /<epoch>/<app>} of a complete checkpoint; any other names all in it. */
+    /** Resolves a path that ends in {@code /<epoch>} or {@code /<epoch>/<app>} of a complete checkpoint. Any other path selects all. */
     public Selection select() throws BlockStoreException {
         boolean isSet = store.list(path).contains(FileSetLocation.INFO_NAME);
         int slash = path.lastIndexOf('/');
@@ -99,11 +99,11 @@ public record CheckpointDirectory(BlockStore store, String path) {
     }
 
     /**
-     * The checkpoint that is meant. Fails with ERR_OBJECT_NOT_FOUND, and says which there are, if there is none; the path may
-     * also be that of an epoch, or of a single file set.
+     * Finds the requested checkpoint. If there is none, fails with ERR_OBJECT_NOT_FOUND and lists the available checkpoints. This
+     * directory's path may also name an epoch or a single file set.
      *
      * @param epoch 0 for the newest
-     * @param app empty for the only one that has checkpoints here
+     * @param app may be empty if only one app has checkpoints here
      */
     public FileSetLocation find(long epoch, String app) throws SourceException, BlockStoreException {
         if (epoch == 0 && store.list(path).contains(FileSetLocation.INFO_NAME)) {

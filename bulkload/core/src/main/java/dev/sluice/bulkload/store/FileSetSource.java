@@ -15,27 +15,27 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A file set in a store. */
+/** Reads a file set from a store. */
 public record FileSetSource(BlockStore store, FileSetLocation location) {
-    /** Reads and checks the description. A missing one is ERR_OBJECT_NOT_FOUND, a malformed one ERR_CORRUPTION. */
+    /** Reads and validates the description. Fails with ERR_OBJECT_NOT_FOUND if it is missing, or ERR_CORRUPTION if it is malformed. */
     public BulkLoadInfo readInfo() throws SourceException {
         return partition(0).readInfo();
     }
 
     /**
-     * True if the set took the place of another and that did not come to its end, or is not there yet: its manifests may not be
-     * where readers look for them that know no digests.
+     * Whether the set's replacement of an older set is in progress or was interrupted. Its manifests may then not be at the regular paths,
+     * where readers that ignore digests look for them.
      */
     public boolean isInSwitch() throws SourceException {
         return partition(0).readInfo(BulkLoadInfo::isInSwitch);
     }
 
-    /** How it came to be, as far as the description says. */
+    /** Reads the provenance recorded in the description. */
     public Origin readOrigin() throws SourceException {
         return partition(0).readInfo(Origin::parse);
     }
 
-    /** Reads the manifest of a partition, and refuses it if it is of another build than the description. */
+    /** Reads a partition's manifest. Throws if it comes from a different build than the description. */
     public Manifest readManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
         return useManifest(info, partitionIndex, manifest -> manifest);
     }
@@ -65,10 +65,10 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
         }
     }
 
-    /** A whole set as it is described: that of one moment. */
+    /** A consistent snapshot of a set's description and manifests. */
     public record Description(BulkLoadInfo info, List<Manifest> manifests) {}
 
-    /** Reads the description and all manifests, and refuses a set that is replaced meanwhile. */
+    /** Reads the description and all manifests. Throws if the set is replaced meanwhile. */
     public Description readAll() throws SourceException {
         BulkLoadInfo info = readInfo();
         List<Manifest> manifests = new ArrayList<>();
@@ -82,14 +82,14 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
     }
 
     /**
-     * What a look at a whole set has found.
+     * The totals of a checked set.
      *
-     * @param rows of all partitions; 0 if the set does not say
-     * @param bytes of all files
+     * @param rows rows in all partitions; 0 if the set does not record them
+     * @param bytes total size of the data files
      */
     public record Contents(BulkLoadInfo info, long rows, long bytes) {}
 
-    /** Finds all that the set names, by name and size, without reading any row. Refuses a set of which something is missing or cut. */
+    /** Checks that every data file exists and has the expected size, without reading any rows. Throws otherwise. */
     public Contents requireWhole() throws SourceException {
         BulkLoadInfo info = readInfo();
         AtomicReference<@Nullable SourceException> fault = new AtomicReference<>();
@@ -115,7 +115,7 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
         return new Contents(info, rows.sum(), bytes.sum());
     }
 
-    /** The part of one partition. */
+    /** Returns the source for one partition. */
     public PartitionSource partition(int partitionIndex) {
         return new PartitionSource(store, location.partitionPath(partitionIndex));
     }

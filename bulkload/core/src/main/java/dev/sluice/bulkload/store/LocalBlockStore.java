@@ -27,10 +27,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory of this machine, or one that is mounted on every machine. Without a root, paths are absolute, or begin at the
- * directory in which this process was started.
+ * A store backed by a local directory or a shared mount. Without a root, paths are absolute or relative to the process's working directory.
  *
- * <p>With a root nothing outside of it can be reached: not by a path, and not through a symbolic link inside.
+ * <p>With a root, neither a path nor a symbolic link can reach anything outside the root.
  */
 public final class LocalBlockStore implements BlockStore {
     private static final String TEMPORARY_PREFIX = ".sluice-tmp-";
@@ -41,12 +40,12 @@ public final class LocalBlockStore implements BlockStore {
         this.root = root;
     }
 
-    /** A store of all below that directory, which need not exist yet. */
+    /** Returns a store rooted at the given directory, which need not exist yet. */
     public static LocalBlockStore below(Path root) {
         return new LocalBlockStore(root.toAbsolutePath().normalize());
     }
 
-    /** A store of the whole machine. */
+    /** Returns a store without a root, which spans the whole file system. */
     public static LocalBlockStore ofAbsolutePaths() {
         return new LocalBlockStore(null);
     }
@@ -130,7 +129,7 @@ public final class LocalBlockStore implements BlockStore {
                 }
                 publish(temporary, file);
             } finally {
-                Files.deleteIfExists(temporary); // of a failure, or an interruption
+                Files.deleteIfExists(temporary); // left by a failure or an interrupt
             }
         } catch (IOException e) {
             throw failure(path, e);
@@ -144,7 +143,7 @@ public final class LocalBlockStore implements BlockStore {
         try {
             requireFile(source, from);
             Path temporary = temporaryBeside(file);
-            // Not a link: whoever changes one file may not change the other.
+            // Not a hard link: modifying one file must not affect the other.
             try {
                 Files.copy(source, temporary);
                 try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
@@ -168,14 +167,14 @@ public final class LocalBlockStore implements BlockStore {
             Path temporary = temporaryBeside(file);
             linkOrThrow(temporary, source, from);
             publish(temporary, file);
-            // If the two are one file already, moving one to the place of the other does nothing.
+            // The rename is a no-op if both paths are already links to the same file.
             Files.deleteIfExists(temporary);
         } catch (IOException e) {
             throw failure(from, e);
         }
     }
 
-    /** What keeps a file from getting another name (its file system, its owner, too many names) does not go away by itself. */
+    /** Hard link failures (file system, ownership, link count limit) are permanent. */
     private static void linkOrThrow(Path link, Path source, String path) throws IOException {
         try {
             Files.createLink(link, source);
@@ -250,7 +249,7 @@ public final class LocalBlockStore implements BlockStore {
         return path.startsWith("/") ? Path.of("/") : Path.of("").toAbsolutePath();
     }
 
-    /** Follows the links of what exists on the way; what does not exist yet cannot be a link. */
+    /** Resolves the symbolic links in the existing prefix of the path. The rest does not exist, so it contains no links. */
     private static void requireInside(Path root, Path resolved, String path) throws BlockStoreException {
         Path existing = resolved;
         while (existing != null && !existing.equals(root) && !Files.exists(existing)) {
@@ -289,7 +288,7 @@ public final class LocalBlockStore implements BlockStore {
         return directory.resolve(TEMPORARY_PREFIX + UUID.randomUUID());
     }
 
-    /** Makes a directory and those above it, each durable in the one above. */
+    /** Creates a directory and its missing ancestors, and fsyncs the parent of each. */
     private static void createDirectories(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -343,7 +342,7 @@ public final class LocalBlockStore implements BlockStore {
         if (reason.toLowerCase(Locale.ROOT).contains("not a directory")) {
             return new BlockStoreException(Kind.NOT_FOUND, path + ": no such file", e);
         }
-        // A mounted directory may come back; a name does not become shorter, nor a disk larger.
+        // A mount may recover, but an overlong name or a full disk is permanent.
         String lower = reason.toLowerCase(Locale.ROOT);
         boolean isPermanent = e instanceof FileAlreadyExistsException
                 || lower.contains("name too long")
@@ -456,7 +455,7 @@ public final class LocalBlockStore implements BlockStore {
             }
         }
 
-        /** A link is made only if nobody has the name. */
+        /** Uses a hard link, whose creation fails atomically if the name exists. */
         @Override
         public void commitNew() throws BlockStoreException {
             try {
@@ -475,7 +474,7 @@ public final class LocalBlockStore implements BlockStore {
             }
         }
 
-        /** Some file systems that are mounted have no links; a copy is made only if nobody has the name, too. */
+        /** Falls back to a copy on mounts without hard links. The copy also fails if the name exists. */
         private void linkOrCopy() throws IOException {
             try {
                 Files.createLink(file, temporary);
@@ -492,7 +491,7 @@ public final class LocalBlockStore implements BlockStore {
         @Override
         public void close() throws BlockStoreException {
             try {
-                channel.close(); // an interruption closes it, too, and leaves the file
+                channel.close(); // an interrupt may have closed the channel already, but leaves the file
                 Files.deleteIfExists(temporary);
             } catch (IOException e) {
                 throw failure(path, e);

@@ -3,7 +3,7 @@ package dev.sluice.bulkload.store;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A part of a file in a store: so many bytes of it at the most. */
+/** Base class for a stream over a byte range of a stored file. It returns at most the range's length. */
 public abstract class PartStream extends InputStream {
     private long remaining;
 
@@ -11,7 +11,7 @@ public abstract class PartStream extends InputStream {
         this.remaining = length;
     }
 
-    /** Reads some of what comes next; −1 if the file ends there. */
+    /** Reads up to {@code length} bytes. Returns -1 at the end of the file. */
     protected abstract int readSome(byte[] target, int offset, int length) throws IOException;
 
     @Override

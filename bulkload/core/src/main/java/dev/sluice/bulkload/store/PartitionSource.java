@@ -21,7 +21,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         return partitionPath.substring(0, partitionPath.lastIndexOf('/') + 1) + FileSetLocation.INFO_NAME;
     }
 
-    /** Reads the description of the whole set. A missing one is ERR_OBJECT_NOT_FOUND, a malformed one ERR_CORRUPTION. */
+    /** Reads the set's description. Fails with ERR_OBJECT_NOT_FOUND if it is missing, or ERR_CORRUPTION if it is malformed. */
     public BulkLoadInfo readInfo() throws SourceException {
         return readInfo(BulkLoadInfo::parse);
     }
@@ -36,9 +36,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         return partitionPath + "/" + file.name().value();
     }
 
-    /**
-     * Reads and checks the manifest. Asks the store once; a {@link SourceException} whose remedy is RETRY may go away.
-     */
+    /** Reads and validates the manifest without retrying. A {@link SourceException} with the remedy RETRY may be transient. */
     public Manifest readManifest() throws SourceException {
         return readManifestAt(manifestPath()).release();
     }
@@ -47,7 +45,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         return StoredObjects.read(store, path, Manifest.BYTES_MAX, ErrorCode.ERR_CORRUPTION, Manifest::parse);
     }
 
-    /** Reads the manifest, and refuses it if it is not the one that was pinned when the load started. */
+    /** Reads the manifest. Throws if its digest differs from the digest pinned when the load started. */
     public Manifest readManifest(String pinnedDigest) throws SourceException {
         Manifest manifest = findManifest(pinnedDigest).release();
         String digest = manifest.digest();
@@ -61,8 +59,8 @@ public record PartitionSource(BlockStore store, String partitionPath) {
     }
 
     /**
-     * The manifest of that digest, if there is one; otherwise the one that is in its place. While a set takes the place of an
-     * older one, its manifest may lie beside the older one still.
+     * Returns the manifest with the given digest or, failing that, the manifest at the regular path. While a set is replacing an older set,
+     * its manifest may still be stored next to the older manifest.
      */
     Parsed<Manifest> findManifest(String digest) throws SourceException {
         for (String path : new String[] {manifestPath(), partitionPath + "/" + FileSetLocation.manifestName(digest)}) {
@@ -76,19 +74,19 @@ public record PartitionSource(BlockStore store, String partitionPath) {
                 if (e.remedy() != Remedy.FIX_THE_SOURCE) {
                     throw e;
                 }
-                // Missing here, or no manifest: if it is nowhere, the last look says so.
+                // Missing or invalid at this path. The final read reports the error if no path works.
             }
         }
-        // It may have come into its place after the first look.
+        // It may have been moved to the regular path since the first read.
         return readManifestAt(manifestPath());
     }
 
-    /** Opens a part of a file. */
+    /** Opens a byte range of a file. */
     public InputStream open(SstFile file, long offset, long length) throws BlockStoreException {
         return store.open(filePath(file), offset, length);
     }
 
-    /** Compares what the store has with what the manifest says, without reading any file. */
+    /** Compares the file sizes in the store with the manifest, without reading any file. */
     public void checkSizes(Manifest manifest) throws SourceException {
         for (SstFile file : manifest.files()) {
             String path = filePath(file);
@@ -104,7 +102,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         }
     }
 
-    /** What a load is told when the store gave that answer for a file that the manifest lists. */
+    /** Converts a store failure on a file of the manifest to the error reported for the load. */
     public static SourceException asSourceException(String path, BlockStoreException e) {
         return StoredObjects.failure(path, e, ErrorCode.ERR_CORRUPTION, ErrorCode.ERR_FILE_OPERATION_FAILED);
     }

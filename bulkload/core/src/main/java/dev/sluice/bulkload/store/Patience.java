@@ -9,13 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a store again, with growing pauses, while it fails in ways that may go away by themselves.
+ * Retries transient store failures with exponential backoff.
  *
- * <p>A store that has failed for the whole time is asked once for everything that follows, until it does something again: so
- * work that ends because of it does not wait for each file that it would take back. Safe for use by several threads.
+ * <p>Once the retry time is exhausted, each later call is attempted only once, until a call succeeds. The cleanup after a store outage thus
+ * does not wait out the retry time for every file. Thread-safe.
  */
 public final class Patience {
-    /** How long a store is asked again if nothing else is said. */
+    /** The default retry duration. */
     public static final long MS_DEFAULT = 180_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Patience.class);
@@ -26,49 +26,49 @@ public final class Patience {
     private volatile boolean isSpent;
     private volatile boolean isWaiting;
 
-    /** Waits, unless it is asked to stop. */
+    /** A sleep that a stop request interrupts. */
     public interface Pause {
         void sleep(long ms) throws StoppedException;
     }
 
-    /** What is asked of a store. */
+    /** A store operation with a result. */
     public interface Call<T> {
         T run() throws IOException;
     }
 
-    /** The same without an answer. */
+    /** A store operation without a result. */
     public interface Action {
         void run() throws IOException;
     }
 
-    /** The usual one, which ends with the work that it is for. */
+    /** Retries for the default duration, or until the stop signal. */
     public Patience(StopSignal stop) {
         this(MS_DEFAULT, stop::sleep);
     }
 
-    /** As long as the store says, else the usual one. */
+    /** Retries for the store's configured duration, or for the default if it has none. */
     public Patience(BlockStore store, StopSignal stop) {
         this(store.retryMs().orElse(MS_DEFAULT), stop::sleep);
     }
 
     /**
-     * For those who pause by themselves: true if the store is not asked again.
+     * For callers with their own retry loop: returns true if they should give up.
      *
-     * @param attemptsMax counts if the store does not say how long it is asked
-     * @param waitedMs all pauses so far
+     * @param attemptsMax applies only if the store has no configured retry duration
+     * @param waitedMs total backoff so far
      */
     public static boolean isSpent(BlockStore store, int attempts, int attemptsMax, long waitedMs) {
         OptionalLong retryMs = store.retryMs();
         return retryMs.isPresent() ? waitedMs >= retryMs.getAsLong() : attempts >= attemptsMax;
     }
 
-    /** @param msMax all pauses of one call together; 0 asks once */
+    /** Retries until the backoff of one call adds up to {@code msMax}; 0 disables retries. */
     public Patience(long msMax, Pause pause) {
         this.msMax = msMax;
         this.pause = pause;
     }
 
-    /** Does it, and does it again while it fails with {@link BlockStoreException.Kind#TRANSIENT}. */
+    /** Runs the call, and retries it while it fails with {@link BlockStoreException.Kind#TRANSIENT}. */
     public <T> T call(Call<T> call) throws IOException {
         long waitedMs = 0;
         long pauseMs = BACKOFF.firstMs();
@@ -97,7 +97,7 @@ public final class Patience {
         }
     }
 
-    /** The same for what has no answer. */
+    /** Runs an action with the same retries as {@link #call}. */
     public void run(Action action) throws IOException {
         var unused = call(() -> {
             action.run();

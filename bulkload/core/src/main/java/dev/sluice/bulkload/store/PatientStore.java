@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A store with its own say in how long it is asked again: the argument {@value #ARGUMENT}, which stores of all types take. */
+/** Wraps a store with the retry duration given by the argument {@value #ARGUMENT}, which all store types accept. */
 public record PatientStore(BlockStore store, long ms) implements BlockStore {
     static final String ARGUMENT = "retry_seconds";
 
     private static final int SECONDS_MAX = 86_400;
 
-    /** Opens a store. Throws {@link IllegalArgumentException} if the arguments are not right for it. */
+    /** Opens a store. Throws {@link IllegalArgumentException} if the arguments are invalid. */
     static BlockStore open(BlockStoreType type, BlockService service) throws BlockStoreException {
         List<String> args = new ArrayList<>();
         OptionalLong ms = OptionalLong.empty();
@@ -28,7 +28,7 @@ public record PatientStore(BlockStore store, long ms) implements BlockStore {
         return ms.isPresent() ? new PatientStore(opened, ms.getAsLong()) : opened;
     }
 
-    /** What the section says; empty if it says nothing. */
+    /** Returns the section's retry duration; empty if it has none. */
     static OptionalLong retryMs(BlockService service) {
         return service.args().stream()
                 .filter(arg -> arg.startsWith(ARGUMENT + "="))

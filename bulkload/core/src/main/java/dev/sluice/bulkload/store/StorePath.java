@@ -2,9 +2,9 @@ package dev.sluice.bulkload.store;
 
 import java.util.List;
 
-/** The elements of a path in a store, checked so that the path cannot lead out of it. */
+/** The elements of a store path, validated so that the path cannot escape the store. */
 public record StorePath(List<String> elements) {
-    /** Splits and checks a path. A slash at its beginning means nothing: all paths begin at the store's root. */
+    /** Splits and validates a path. A leading slash is ignored, because all paths start at the store's root. */
     public static StorePath parse(String path) throws BlockStoreException {
         String relative = path.startsWith("/") ? path.substring(1) : path;
         if (relative.isEmpty()) {
@@ -22,7 +22,7 @@ public record StorePath(List<String> elements) {
         return new StorePath(elements);
     }
 
-    /** The path in its one spelling. */
+    /** The canonical form of the path. */
     public String text() {
         return String.join("/", elements);
     }

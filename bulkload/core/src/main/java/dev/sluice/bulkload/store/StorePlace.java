@@ -9,18 +9,18 @@ import java.util.ServiceLoader;
 import java.util.TreeMap;
 
 /**
- * A place in a store that a person names without a configuration: a URI such as {@code s3://bucket/sets} or {@code
- * hdfs://namenode:8020/sets}, or a directory of this machine.
+ * A store and path opened without a configuration section, from a local directory or a URI such as {@code s3://bucket/sets} or {@code
+ * hdfs://namenode:8020/sets}.
  *
- * @param store closed by whoever asked for the place
- * @param path in the store
+ * @param store the caller must close it
+ * @param path path within the store
  */
 public record StorePlace(BlockStore store, String path) implements AutoCloseable {
     /**
-     * Opens the store of that place. Throws {@link IllegalArgumentException} if the text names none, or one whose type is not
+     * Opens the store that a URI or path names. Throws {@link IllegalArgumentException} if the text is invalid or the store type is not
      * installed.
      *
-     * @param args of the store, as in a {@code [block_service.<name>]} section, in addition to what the URI says
+     * @param args store arguments as in a {@code [block_service.<name>]} section, added to those derived from the URI
      */
     public static StorePlace open(String text, List<String> args) throws BlockStoreException {
         if (!text.contains("://") && !text.startsWith("file:")) {
@@ -30,7 +30,7 @@ public record StorePlace(BlockStore store, String path) implements AutoCloseable
         try {
             uri = new URI(text);
         } catch (URISyntaxException e) {
-            // Without the text: it may have a password in it.
+            // Omit the URI from the message, because it may contain a password.
             throw new IllegalArgumentException("no URI at character " + e.getIndex() + ": " + e.getReason());
         }
         if ("file".equals(uri.getScheme())) {

@@ -26,8 +26,8 @@ final class StoredObjects {
     }
 
     /**
-     * Reads a file of bounded size. If it is missing the error has the code that is given for that. The caller must close the
-     * result before it reads another file.
+     * Reads a file of bounded size. A missing file fails with the code {@code missing}. The caller must close the result before it reads
+     * another file.
      */
     static <T> Parsed<T> read(BlockStore store, String path, int bytesMax, ErrorCode missing, Parser<T> parser)
             throws SourceException {
@@ -65,7 +65,7 @@ final class StoredObjects {
             int read = 0;
             int part = 0;
             while (read < size && part >= 0) {
-                // In parts: a file channel keeps a native buffer of the largest read for each thread.
+                // Read in chunks: a file channel caches a native buffer of the largest read size per thread.
                 part = in.read(content, read, Math.min(size - read, MemoryBudget.SMALL_BYTES));
                 read += Math.max(0, part);
             }

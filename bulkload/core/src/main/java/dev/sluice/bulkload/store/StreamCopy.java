@@ -4,7 +4,7 @@ import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Copies for stores that cannot do it by themselves. */
+/** A client-side copy for stores without server-side copy. */
 public final class StreamCopy {
     private static final int BUFFER_BYTES = 1024 * 1024;
 

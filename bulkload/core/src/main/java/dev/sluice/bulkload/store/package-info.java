@@ -1,8 +1,8 @@
 /**
- * Where file sets lie: a store of files under paths, near or far, and the sets in it.
+ * Access to local and remote block stores, and to the file sets in them. Start with {@link BlockStore}.
  *
- * <p>A {@link BlockStore} has no state of its own that matters; every call may fail, and says whether trying again can
- * help. Stores with heavy clients are found through {@link BlockStoreType} as services.
+ * <p>Store clients are effectively stateless. Any call may fail, and the failure says whether a retry can help. Store types with heavy
+ * dependencies are discovered as {@link BlockStoreType} services.
  */
 @NullMarked
 package dev.sluice.bulkload.store;

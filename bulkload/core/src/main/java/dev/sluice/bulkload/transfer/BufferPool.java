@@ -3,7 +3,7 @@ package dev.sluice.bulkload.transfer;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Buffers of one size that are used again: arrays this large are costly to allocate and to collect. */
+/** A pool of equally sized buffers. Arrays this large are expensive to allocate and garbage-collect. */
 final class BufferPool {
     private final ConcurrentLinkedQueue<byte[]> free = new ConcurrentLinkedQueue<>();
     private final AtomicInteger kept = new AtomicInteger();

@@ -4,12 +4,11 @@ import java.util.concurrent.CompletableFuture;
 
 /** A running download of one replica. */
 public interface Download {
-    /** Asks it to end: network and disk work cease within a second, then {@link #outcome} completes. */
+    /** Requests cancellation. Network and disk work stop within a second, and then {@link #outcome} completes. */
     void stop();
 
-    /** Completes once nothing of it runs any more; never exceptionally. The thread is one of the downloader's. */
+    /** Completes on a downloader thread once all work has ended. Never completes exceptionally. */
     CompletableFuture<DownloadOutcome> outcome();
 
-    /** How far it is now. */
     DownloadProgress progress();
 }

@@ -3,17 +3,17 @@ package dev.sluice.bulkload.transfer;
 import dev.sluice.common.time.Backoff;
 
 /**
- * Limits of downloads.
+ * Download limits and retry settings.
  *
- * @param windowBytes most bytes of one file that are fetched and not on the disk yet: what a killed process fetches again
+ * @param windowBytes maximum bytes of one file that are fetched but not yet written; a killed process fetches them again
  * @param piecesPerFile parallel reads of one file; each fetches {@code windowBytes / piecesPerFile}
- * @param filesPerReplica files of one replica that are fetched at the same time
- * @param attemptsMax reads of one piece before the store's error ends the download
- * @param backoffMs wait after the first error, doubled after each further one
- * @param backoffMsMax longest wait between two attempts
- * @param reserveBytes bytes that must stay free on the disk
- * @param linkLocalFiles give a file of the store a second name, instead of copying it, where both lie on one file system
- * @param progressIntervalMs least time between two progress reports of one download
+ * @param filesPerReplica files that one replica downloads concurrently
+ * @param attemptsMax attempts to read one piece before the store's error fails the download
+ * @param backoffMs delay after the first error, doubled after each further error
+ * @param backoffMsMax maximum delay between two attempts
+ * @param reserveBytes disk space that must stay free
+ * @param linkLocalFiles hard-link the store's files instead of copying them if both are on the same file system
+ * @param progressIntervalMs minimum interval between two progress reports of one download
  */
 public record DownloadOptions(
         int windowBytes,
@@ -42,7 +42,6 @@ public record DownloadOptions(
         require(progressIntervalMs >= 0, "progressIntervalMs", progressIntervalMs);
     }
 
-    /** The same, with or without {@link #linkLocalFiles}. */
     public DownloadOptions withLinkLocalFiles(boolean link) {
         return new DownloadOptions(
                 windowBytes,
@@ -60,12 +59,12 @@ public record DownloadOptions(
         return windowBytes / piecesPerFile;
     }
 
-    /** Wait before the next attempt, after that many failed ones. */
+    /** The delay after the given number of failed attempts. */
     long backoffMs(int failures) {
         return new Backoff(backoffMs, backoffMsMax).delayMs(failures);
     }
 
-    /** All waits before that many failed attempts were made. */
+    /** The total backoff that preceded the given number of failed attempts. */
     long waitedMs(int failures) {
         long waited = 0;
         for (int i = 1; i < failures; i++) {

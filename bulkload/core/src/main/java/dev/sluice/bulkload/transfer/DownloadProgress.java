@@ -3,16 +3,16 @@ package dev.sluice.bulkload.transfer;
 import java.util.Map;
 
 /**
- * How far a download is.
+ * The progress of a download.
  *
- * @param bytesDone bytes on the disk; it only grows, also when a wrong file is fetched again
- * @param bytesTotal bytes of the manifest
+ * @param bytesDone bytes on disk; never decreases, even when a corrupt file is downloaded again
+ * @param bytesTotal total bytes in the manifest
  * @param filesDone verified files
- * @param filesTotal files of the manifest
- * @param bytesFetched bytes that came from the store in this attempt
- * @param bytesRelayed bytes that came from another member in this attempt
- * @param bytesPerSecond mean of the last seconds
- * @param filesInFlight bytes done of each file that is on its way
+ * @param filesTotal number of files in the manifest
+ * @param bytesFetched bytes received from the store in this attempt
+ * @param bytesRelayed bytes received from another member in this attempt
+ * @param bytesPerSecond average over the last few seconds
+ * @param filesInFlight bytes done for each file in progress
  */
 public record DownloadProgress(
         long bytesDone,

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * occupies only a part of that pool.
  */
 public final class Downloader implements AutoCloseable {
-    /** For one file set. */
+    /** Maximum reader threads per file set. */
     private static final int READERS_MAX = 64;
 
     private static final int READERS_OF_ALL_SETS_MAX = 16 * READERS_MAX;
@@ -53,12 +53,12 @@ public final class Downloader implements AutoCloseable {
     final DownloadOptions options;
     final Executor workers;
     private final Function<String, Executor> readers;
-    /** To be ended with this: the threads that it started itself. */
+    /** Shuts down the thread pools that this downloader created. */
     private final Runnable closeOwn;
 
     final BufferPool buffers;
 
-    /** @param disks the ledger of the disk where a path lies */
+    /** Creates a downloader with its own threads. {@code disks} maps a path to the ledger of its disk. */
     public Downloader(
             FileSystem files,
             Function<Path, DiskLedger> disks,
@@ -83,11 +83,11 @@ public final class Downloader implements AutoCloseable {
     }
 
     /**
-     * The same on given threads.
+     * Creates a downloader that runs on the given executors.
      *
-     * @param disks the ledger of the disk where a path lies
-     * @param workers run downloads, each from beginning to end
-     * @param readers run reads from the store; not the same threads, since a download waits for its reads
+     * @param disks maps a path to the ledger of its disk
+     * @param workers runs each download from start to finish
+     * @param readers runs the store reads; must not share threads with the workers, which wait for the reads
      */
     public Downloader(
             FileSystem files,
@@ -134,16 +134,16 @@ public final class Downloader implements AutoCloseable {
         return new KeyedThreads(new LoadThreads("store-read-"), READERS_MAX, READERS_OF_ALL_SETS_MAX);
     }
 
-    /** The threads that read the file set of that partition. */
+    /** Returns the reader pool of the partition's file set. */
     Executor readersOf(PartitionSource source) {
         return readers.apply(source.store().describe(source.infoPath()));
     }
 
     /**
-     * Brings all files of the manifest into the directory. What is there already, from an earlier attempt with the same
-     * manifest, is used; the leftovers of another manifest are deleted.
+     * Downloads all files of the manifest into the directory. Files from an earlier attempt with the same manifest are reused, and those of
+     * another manifest are deleted.
      *
-     * <p>The listener hears of progress from the download's threads, one call at a time; it must be short.
+     * <p>The listener is called from the download's threads, one call at a time, and must return quickly.
      */
     public Download start(
             PartitionSource source,
@@ -154,10 +154,10 @@ public final class Downloader implements AutoCloseable {
     }
 
     /**
-     * The same with a relay.
+     * Starts a download that may stream from another member.
      *
-     * @param copy of the same manifest: what other members read meanwhile
-     * @param isMd5Later true if it is compared before the files are published, so that another checksum will do until then
+     * @param copy the local copy for the same manifest, which other members read during the download
+     * @param isMd5Later true if the MD5 is verified before the publish, so that the CRC32C suffices for now
      */
     public Download start(
             PartitionSource source,
@@ -174,7 +174,7 @@ public final class Downloader implements AutoCloseable {
             running.remove(download);
             throw new IllegalStateException("the downloader is closed", e);
         } catch (Error e) {
-            // Say there is no memory for another thread.
+            // For example, there is no memory for another thread.
             running.remove(download);
             throw e;
         }
@@ -182,10 +182,10 @@ public final class Downloader implements AutoCloseable {
     }
 
     /**
-     * Reserves so many bytes of the holder's disk, in place of what it had, and beside what is to stay free. Throws {@link
-     * SourceException}, for this node to mend, with the numbers if they are not there.
+     * Reserves disk space above the free-space minimum, replacing the holder's previous reservation. If there is not enough space, throws a
+     * node-local {@link SourceException} that gives the numbers.
      *
-     * @param holder the directory that the bytes go to
+     * @param holder the directory to which the bytes will be written
      */
     public DiskLedger.Claim reserve(Path holder, long bytes) throws IOException, SourceException {
         try {
@@ -196,7 +196,7 @@ public final class Downloader implements AutoCloseable {
         }
     }
 
-    /** Stops the downloads that run, and ends the pools. */
+    /** Stops the running downloads and shuts down the thread pools. */
     @Override
     public void close() {
         for (Download download : running) {

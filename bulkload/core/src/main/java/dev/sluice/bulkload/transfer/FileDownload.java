@@ -31,22 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The download of one file. Pieces are read from the store in parallel, or from the member before this one in the relay
- * one by one, and written and hashed in order: so the part on the disk has no holes, and a restart hashes it again and goes
- * on behind it.
+ * The download of one file. Pieces are read in parallel from the store, or sequentially from the previous member of the relay chain. They
+ * are written and hashed in order, so the partial file has no holes: after a restart it is hashed again and the download resumes.
  */
 final class FileDownload {
     private static final Logger LOG = LoggerFactory.getLogger(FileDownload.class);
 
-    /** One read from a stream; a stop is noticed between two. */
+    /** Size of one stream read. Cancellation is checked between reads. */
     private static final int READ_BYTES = 64 * 1024;
 
-    /** At a limited rate pieces are so small that one is fetched in about this time. */
+    /** When throttled, pieces are sized so that about this many are fetched per second. */
     private static final int PIECES_PER_SECOND = 8;
 
     private static final int LOCAL_BUFFER_BYTES = 256 * 1024;
 
-    /** So the disk works while bytes are hashed, and no fsync of a log has to wait for all of a large file. */
+    /** Periodic fsyncs overlap disk writes with hashing, and keep a log fsync from waiting for a whole large file. */
     private static final int BYTES_PER_SYNC = 4 * 1024 * 1024;
 
     private static final int NOT_FOUND_ATTEMPTS_MAX = 4;
@@ -61,12 +60,12 @@ final class FileDownload {
     private final DiskLedger.Claim claim;
     private final StopSignal stop;
     private final ProgressMeter meter;
-    /** False if the CRC32C in the manifest is enough here. */
+    /** False if the manifest's CRC32C suffices on this replica, or if the manifest has no MD5. */
     private final boolean hasToMatchMd5;
 
     private final Path part;
     private final MessageDigest digest = md5();
-    /** Of what the digest has, and of what came by the relay. */
+    /** Covers the same bytes as the digest, plus the relayed bytes. */
     private final CRC32C crc = new CRC32C();
 
     private long unsyncedBytes;
@@ -94,7 +93,7 @@ final class FileDownload {
         this.part = directory.part(file.name());
     }
 
-    /** Returns once the file is complete, right and durable under its final name. */
+    /** Returns once the file is complete, verified and durable under its final name. */
     void fetch() throws SourceException, StoppedException, IOException {
         if (!downloader.options.linkLocalFiles() || !link()) {
             copy();
@@ -102,11 +101,11 @@ final class FileDownload {
     }
 
     /**
-     * Gives the store's own file its final name in the directory. False if it cannot be, or is not what the manifest says:
-     * who copies it finds out why.
+     * Hard-links the store's file into the directory. Returns false if linking fails or the file does not match the manifest; the fallback
+     * copy then reports the cause.
      *
-     * <p>A file that has another name already is not linked: that may be the one under which the engine took it over with an
-     * earlier load, and an engine that has a file does not take it over once more.
+     * <p>A file that already has a second link is not linked. That link may belong to the engine from an earlier load, and an engine does
+     * not ingest the same inode twice.
      */
     private boolean link() throws StoppedException, IOException {
         Path link = directory.link(file.name());
@@ -144,7 +143,7 @@ final class FileDownload {
         return true;
     }
 
-    /** Nothing is written to the file, as that would be to the store's; but an engine that takes it over opens it so. */
+    /** Opens the file for writing, as the engine will during the ingest, but never writes: the file is shared with the store. */
     private boolean isRight(Path link) throws StoppedException, IOException {
         try (FileSystem.File linked = downloader.files.open(link)) {
             boolean right = linked.size() == file.size() && hashLinked(linked);
@@ -198,9 +197,8 @@ final class FileDownload {
                 return;
             }
             deletePart();
-            // A part that an earlier attempt left may be wrong itself, after a loss of power, and so may what another
-            // member
-            // had: that says nothing of the store.
+            // A partial file from an earlier attempt may be corrupt after a power loss, and so may relayed data. Only a
+            // download entirely from the store counts against the store.
             wrongFetches += fetchedAll ? 1 : 0;
             mayBeRelayed = false;
             LOG.warn("{}: {}", source.filePath(file), fault);
@@ -211,7 +209,7 @@ final class FileDownload {
         }
     }
 
-    /** Returns how far the relay brought it. */
+    /** Returns the offset reached through the relay. */
     private long fetchByRelay(long from, FileSystem.File target) throws StoppedException, IOException {
         long written = from;
         while (written < file.size()) {
@@ -229,7 +227,7 @@ final class FileDownload {
         return written;
     }
 
-    /** The member that read the store has compared what the manifest says: what is the same there need not be hashed again. */
+    /** The member that read the store has verified the MD5, so a matching CRC32C makes a second MD5 unnecessary. */
     private boolean isRightByRelay(boolean wasRelayed) throws StoppedException {
         if (!wasRelayed || !hasToMatchMd5) {
             return false;
@@ -238,7 +236,7 @@ final class FileDownload {
         return expected.isPresent() && expected.getAsLong() == crc.getValue();
     }
 
-    /** The digest lacks what the relay brought. */
+    /** Recomputes the digest, which does not yet cover the relayed bytes. */
     private void hashRelayed(long from, long to, FileSystem.File target) throws IOException, StoppedException {
         if (to > from && hasToMatchMd5) {
             resetHashes();
@@ -296,7 +294,7 @@ final class FileDownload {
         return downloader.files.exists(part) ? downloader.files.open(part) : downloader.files.create(part);
     }
 
-    /** Hashes what an earlier attempt has written, and returns how much that is. */
+    /** Hashes the partial file of an earlier attempt and returns its length. */
     private long hashPart(FileSystem.File target) throws IOException, StoppedException {
         resetHashes();
         long present = target.size();
@@ -322,7 +320,7 @@ final class FileDownload {
                     throw new IOException(file.name() + ": ends at " + position + ", expected " + end + " bytes");
                 }
                 update(buffer, read);
-                // Who reads from here is not to take it for standing still.
+                // Report progress so that the next member in the relay does not consider this one stalled.
                 copy.onMoved(read);
                 position += read;
             }
@@ -338,7 +336,7 @@ final class FileDownload {
         crc.update(bytes, 0, length);
     }
 
-    /** Fetches the rest; returns what is wrong with the whole, empty if nothing is. */
+    /** Fetches the rest of the file. Returns the size or checksum mismatch; empty if there is none. */
     private String fetchFromStore(long from, FileSystem.File target)
             throws SourceException, StoppedException, IOException {
         if (from < file.size() || from == 0) {
@@ -352,8 +350,8 @@ final class FileDownload {
     }
 
     /**
-     * Copies a file that lies on this machine: through a buffer that stays in the processor's cache, which costs less than to hand pieces from
-     * thread to thread. Returns how far it came; whatever ended it, reading the store by pieces finds out.
+     * Copies a local file through a buffer that fits in the CPU cache, which is cheaper than passing pieces between threads. Returns the
+     * offset reached. After a read error, the regular download continues from there and reports the cause.
      */
     private long copyLocal(long from, FileSystem.File target) throws StoppedException, IOException {
         long written = from;
@@ -421,7 +419,7 @@ final class FileDownload {
             }
         } finally {
             pieceStop.stop();
-            // Nothing of this file may run once the caller believes that it ended.
+            // No read of this file may still be running when the method returns.
             window.forEach(piece -> piece.handle((ignored, alsoIgnored) -> true).join());
         }
     }
@@ -527,7 +525,7 @@ final class FileDownload {
         until.sleep(downloader.options.backoffMs(failures));
     }
 
-    /** Closing a file waits for a read that hangs, and whoever stops a download may be an event loop. */
+    /** Closing a stream blocks on a hung read, and the thread that stops a download may be an event loop. */
     private void closeInBackground(InputStream in) {
         try {
             downloader.workers.execute(() -> closeToEndARead(in));
@@ -552,7 +550,7 @@ final class FileDownload {
         }
     }
 
-    /** Hears of each read before it happens, and may make it wait. */
+    /** Called before each read, and may block to throttle it. */
     private interface ReadListener {
         void beforeRead(int bytes) throws StoppedException;
     }
@@ -567,7 +565,7 @@ final class FileDownload {
         }
     }
 
-    /** Carries what ended a piece out of the reader's thread. */
+    /** Carries a piece's checked exception out of the reader thread. */
     private static final class PieceFailure extends RuntimeException {
         PieceFailure(Exception cause) {
             super(cause);

@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads from the member that comes before this one in the relay of its group, as its place changes. A place
- * where nothing moves for some time, or nobody answers, is given up for as long as this lasts: the store has everything.
+ * Streams files from this member's current predecessor in the relay chain. A predecessor that stalls or does not respond is abandoned for
+ * the lifetime of this object, and the download falls back to the store.
  */
 public final class GroupRelay implements Relay {
-    /** So long a member may stand still, and the place in the relay be unknown, before the store is asked. */
+    /** How long the predecessor may stall, or be unknown, before the download falls back to the store. */
     public static final long PATIENCE_MS = 2_000;
 
     private static final Backoff POLL_BACKOFF = new Backoff(1, 16);
@@ -34,12 +34,12 @@ public final class GroupRelay implements Relay {
     private final long patienceMs;
     private final Set<RelayPlace> givenUp = ConcurrentHashMap.newKeySet();
 
-    /** Asks a member for a part of what it has; blocks. */
+    /** Requests a byte range from a member. Blocking. */
     public interface Transport {
         StagedCopy.Part ask(HostPort member, SstFile file, long offset, int lengthMax) throws IOException;
     }
 
-    /** @param place as the primary said it last; any thread asks */
+    /** Creates a relay. {@code place} returns the source last assigned by the primary, and must be thread-safe. */
     public GroupRelay(Supplier<RelayPlace> place, Transport transport, Clock clock, long patienceMs) {
         this.place = place;
         this.transport = transport;
@@ -91,7 +91,7 @@ public final class GroupRelay implements Relay {
                         movedAtMs = clock.nowMs();
                     }
                 } catch (IOException | RuntimeException e) {
-                    // What another member answers, be it what it may, is no failure of this node.
+                    // No response from another member may fail this node's download.
                     failure = ": " + e.getMessage();
                 }
             }

@@ -18,9 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Files of a set where this machine can read them at any place, for tools that need no cluster: those of the store itself if
- * they lie on a file system of this machine, or else copies, downloaded as a replica does it. Safe for use by several threads,
- * each with a partition of its own.
+ * Provides local, randomly accessible files of a set to offline tools. It returns the store's own files if they are local, and otherwise
+ * downloads copies as a replica does. Thread-safe if each thread works on a different partition.
  */
 public final class PartitionCopies implements AutoCloseable {
     private final FileSetSource source;
@@ -28,12 +27,12 @@ public final class PartitionCopies implements AutoCloseable {
     private final Path directory;
     private final Downloader downloader;
 
-    /** @param directory where copies go, one directory below it for each partition */
+    /** Downloads without a rate limit, into one subdirectory of {@code directory} per partition. */
     public PartitionCopies(FileSetSource source, FileSystem files, Path directory, Clock clock) {
         this(source, files, directory, clock, TransferThrottle.unlimited(clock));
     }
 
-    /** The same within what a server may move. */
+    /** Downloads within the given rate limit. */
     public PartitionCopies(
             FileSetSource source, FileSystem files, Path directory, Clock clock, TransferThrottle throttle) {
         this.source = source;
@@ -43,15 +42,11 @@ public final class PartitionCopies implements AutoCloseable {
         this.downloader = new Downloader(files, path -> ledger, throttle, clock, DownloadOptions.DEFAULTS);
     }
 
-    /** What is copied from. */
     public FileSetSource source() {
         return source;
     }
 
-    /**
-     * Paths in the order of the manifest. A copy was compared with its size and MD5; of the store's own files only the size
-     * was.
-     */
+    /** Returns the paths in manifest order. Copies are verified by size and MD5, the store's own files only by size. */
     public List<Path> fetch(int partitionIndex, Manifest manifest, StopSignal stop)
             throws SourceException, StoppedException, IOException {
         PartitionSource partition = source.partition(partitionIndex);
@@ -90,7 +85,7 @@ public final class PartitionCopies implements AutoCloseable {
         return new StagingDirectory(files, directory.resolve("partition-" + partitionIndex));
     }
 
-    /** Empty if at least one has to be copied. */
+    /** Returns empty if any file is not local. */
     private static Optional<List<Path>> localFiles(PartitionSource partition, Manifest manifest)
             throws SourceException {
         List<Path> paths = new ArrayList<>();

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The download of one replica: prepares the directory, then lets a few workers take file after file. */
+/** The download of one replica. It prepares the staging directory, and then a few workers download the missing files. */
 final class PartitionDownload implements Download {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionDownload.class);
 
@@ -68,7 +68,7 @@ final class PartitionDownload implements Download {
         return meter.progress();
     }
 
-    /** The first worker: it also begins and ends the download. */
+    /** Runs the first worker, which also sets up and completes the download. */
     void run() {
         try {
             findMissing();
@@ -124,7 +124,7 @@ final class PartitionDownload implements Download {
         }
     }
 
-    /** What was reserved stays so when the download is stopped: it is to go on. Whoever deletes the files gives it back. */
+    /** The reservation survives a stop, because the download will resume. It is released when the files are deleted. */
     private DiskLedger.Claim reserve() throws IOException, SourceException {
         return downloader.reserve(directory.path(), directory.missingBytes(manifest));
     }

@@ -44,7 +44,7 @@ final class ProgressMeter {
         filesDone++;
     }
 
-    /** The file is begun, or begun again, with that many bytes from an earlier attempt. */
+    /** The download of a file starts or restarts, with the given bytes present from an earlier attempt. */
     synchronized void onBegun(SstFile file, long bytesPresent) {
         inFlight.put(file.name().value(), bytesPresent);
         reportIfDue();

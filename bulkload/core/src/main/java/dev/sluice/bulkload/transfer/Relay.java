@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How a download gets bytes from another member of its group instead of the store. Calls block, and come from several
- * threads. Where it has nothing to give, the download reads the store, from where it stands.
+ * Supplies a download with bytes from another member of its group instead of the store. Calls block and come from several threads. When the
+ * relay has no data, the download continues from the store at the current offset.
  */
 public interface Relay {
-    /** Whoever has none reads the store. */
+    /** A relay without data, so that everything is read from the store. */
     Relay NONE = new Relay() {
         @Override
         public Optional<ByteBuffer> read(SstFile file, long offset, int lengthMax, StopSignal stop) {
@@ -26,14 +26,14 @@ public interface Relay {
     };
 
     /**
-     * The next bytes of a file, at least one; waits while the other member is about to have them. Empty if they are to come
-     * from the store.
+     * Returns at least one byte at the offset, and waits while the other member is still downloading it. Returns empty if the caller must
+     * read from the store.
      */
     Optional<ByteBuffer> read(SstFile file, long offset, int lengthMax, StopSignal stop) throws StoppedException;
 
     /**
-     * CRC32C of the whole file, by a member that has it and found that it is what the manifest says; waits for that.
-     * Empty if nobody can tell: then the checksum of the manifest has to be compared.
+     * Waits for the CRC32C of the whole file from a member that has verified it against the manifest. Returns empty if none is available;
+     * the caller must then verify the manifest's checksum itself.
      */
     OptionalLong findChecksum(SstFile file, StopSignal stop) throws StoppedException;
 }

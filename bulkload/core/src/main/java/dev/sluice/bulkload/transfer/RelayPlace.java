@@ -2,17 +2,17 @@ package dev.sluice.bulkload.transfer;
 
 import dev.sluice.common.HostPort;
 
-/** Where a member reads the files of a load from. The primary of its group says so. */
+/** The source from which a member downloads a load's files, as assigned by its primary. */
 public sealed interface RelayPlace {
     RelayPlace STORE = new Store();
     RelayPlace UNKNOWN = new Unknown();
 
-    /** From the store: it is the first of the relay, or there is no relay. */
+    /** The store: the member is first in the relay chain, or relaying is off. */
     record Store() implements RelayPlace {}
 
-    /** There is a relay, and the member is about to hear its place in it. */
+    /** Relaying is on, but the member has not been assigned a position yet. */
     record Unknown() implements RelayPlace {}
 
-    /** From that member, which comes before it in the relay. */
+    /** The given member, which is the predecessor in the relay chain. */
     record Behind(HostPort member) implements RelayPlace {}
 }

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a replica has of a load so far, as the next member of the relay reads it. Safe for use by several threads. */
+/** Serves the files that a replica has downloaded so far to the next member of the relay chain. Thread-safe. */
 public final class StagedCopy {
-    /** Most bytes of one answer. */
+    /** The maximum size of one response. */
     public static final int PART_BYTES_MAX = 1 << 18;
 
     private static final Logger LOG = LoggerFactory.getLogger(StagedCopy.class);
@@ -32,12 +32,12 @@ public final class StagedCopy {
     private final AtomicLong bytesMoved = new AtomicLong();
 
     /**
-     * A part of a file.
+     * A byte range of a file.
      *
-     * @param content its own buffer: as much as was asked for and is there; empty if nothing of it is there yet
-     * @param bytesMoved written or hashed of all files since the copy was begun: it stands still when the download does
-     * @param isRight the whole file is here and is what the manifest says
-     * @param crc32c of the whole file if it is right; empty if it was not computed
+     * @param content a new buffer with the available part of the requested range; empty if none of it has arrived
+     * @param bytesMoved total bytes written or hashed for all files; stops growing when the download stalls
+     * @param isRight the file is complete and matches the manifest
+     * @param crc32c checksum of the whole verified file; empty if it was not computed
      */
     public record Part(ByteBuffer content, long bytesMoved, boolean isRight, OptionalLong crc32c) {}
 
@@ -51,7 +51,7 @@ public final class StagedCopy {
         return directory;
     }
 
-    /** Reads a part of a file; blocks. Fails for a name that the manifest does not list. */
+    /** Reads a byte range of a file. Blocking. Fails for a name that the manifest does not list. */
     public Part read(String name, long offset, int lengthMax) throws IOException {
         SstFile file = listed.get(name);
         if (file == null || offset < 0 || lengthMax < 0) {
@@ -59,7 +59,7 @@ public final class StagedCopy {
         }
         long moved = bytesMoved.get();
         Long checksum = checksums.get(name);
-        // A file has its final name only if it is right.
+        // A file gets its final name only after verification.
         boolean isRight = checksum != null || files.exists(directory.file(file.name()));
         int wanted = (int) Math.min(Math.min(lengthMax, PART_BYTES_MAX), Math.max(0, file.size() - offset));
         ByteBuffer content = wanted == 0 ? ByteBuffer.allocate(0) : content(file, offset, wanted);
@@ -69,7 +69,7 @@ public final class StagedCopy {
     private ByteBuffer content(SstFile file, long offset, int wanted) throws IOException {
         Path whole = directory.file(file.name());
         Path part = directory.part(file.name());
-        // The part may get its final name between two looks.
+        // The partial file may be renamed to its final name between two checks.
         for (Path path : List.of(whole, part, whole)) {
             if (files.exists(path)) {
                 try (FileSystem.File open = files.openForRead(path)) {
@@ -87,7 +87,7 @@ public final class StagedCopy {
         return ByteBuffer.allocate(0);
     }
 
-    /** True if the MD5 of the file was compared as it came. */
+    /** Whether the file's MD5 was verified during the download. */
     public boolean isRightByMd5(SstFile file) {
         return withMd5.contains(file.name().value());
     }
@@ -96,7 +96,7 @@ public final class StagedCopy {
         bytesMoved.addAndGet(bytes);
     }
 
-    /** @param isByMd5 true if its MD5 was computed from what came */
+    /** @param isByMd5 true if the MD5 was computed from the received bytes */
     void onRight(SstFile file, long crc32c, boolean isByMd5) {
         checksums.put(file.name().value(), crc32c);
         if (isByMd5) {

@@ -15,11 +15,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where one replica collects the files of one load.
+ * The directory into which one replica downloads the files of one load.
  *
- * <p>In it lie {@code <file>} for each file that is complete, checked and durable; {@code <file>.part} for each one on its
- * way, whose bytes are right as far as they go; {@code .manifest}, the manifest that all of them belong to; and {@code
- * .repacked/}, the same rows in fewer files, which is not there while files are still missing.
+ * <p>It contains {@code <file>} for each complete, verified and durable file; {@code <file>.part} for the downloaded prefix of each file in
+ * progress; {@code .manifest}, the manifest to which they all belong; and {@code .repacked/}, the same rows in fewer files, which exists
+ * only after all files are downloaded.
  */
 public final class StagingDirectory {
     private static final String MANIFEST_COPY = ".manifest";
@@ -41,7 +41,7 @@ public final class StagingDirectory {
         return path;
     }
 
-    /** Where a verified file lies, or will lie. */
+    /** The final path of a verified file. */
     public Path file(SstFileName name) {
         return path.resolve(name.value());
     }
@@ -50,12 +50,12 @@ public final class StagingDirectory {
         return path.resolve(name.value() + SstFileName.PART_SUFFIX);
     }
 
-    /** A second name of the store's own file, until it is checked. A restart deletes it, and never writes to it. */
+    /** The path of a hard link to the store's file until it is verified. A restart deletes the link and never writes to it. */
     Path link(SstFileName name) {
         return path.resolve("." + name.value() + LINK_SUFFIX);
     }
 
-    /** The manifest that the directory was prepared for. Empty if there is none, or it is not whole. */
+    /** Returns the manifest for which the directory was prepared; empty if it is missing or corrupt. */
     public Optional<Manifest> findManifest() throws IOException {
         Path copy = path.resolve(MANIFEST_COPY);
         if (!files.exists(copy)) {
@@ -69,19 +69,16 @@ public final class StagingDirectory {
             file.read(content, 0);
             return Optional.of(Manifest.parse(copy.toString(), content.array()));
         } catch (SourceException e) {
-            // Written before its directory was synced, when the power went: the same as none.
+            // A power loss before the directory was synced can leave it corrupt. Treat it as missing.
             return Optional.empty();
         }
     }
 
-    /**
-     * Makes the directory ready for the files of that manifest. What lies in it stays if it belongs to the same manifest;
-     * else all of it goes.
-     */
+    /** Prepares the directory for the manifest. Existing files are kept if they belong to the same manifest, and deleted otherwise. */
     public void prepare(Manifest manifest) throws IOException {
         if (isFor(manifest)) {
             dropWhatTheManifestDoesNotName(manifest);
-            // A process that was killed may have left names that are not durable yet, and they count as verified now.
+            // A killed process may have left renames that are not durable, and those files now count as verified.
             syncNames();
             return;
         }
@@ -104,7 +101,7 @@ public final class StagingDirectory {
                 .isPresent();
     }
 
-    /** The files of the manifest that are complete and checked. None if the directory is not that manifest's. */
+    /** Returns the manifest's complete and verified files; empty if the directory belongs to another manifest. */
     public List<SstFile> verified(Manifest manifest) throws IOException {
         List<SstFile> verified = new ArrayList<>();
         if (!isFor(manifest)) {
@@ -124,7 +121,7 @@ public final class StagingDirectory {
                 && verified(manifest).size() == manifest.files().size();
     }
 
-    /** Bytes of the manifest's files that are not on the disk yet, neither in a complete file nor in a part. */
+    /** Returns the number of bytes still to download, counting partial files as present. */
     public long missingBytes(Manifest manifest) throws IOException {
         long missing = 0;
         for (SstFile file : manifest.files()) {
@@ -136,7 +133,7 @@ public final class StagingDirectory {
         return missing;
     }
 
-    /** Where the same rows lie in fewer files, if the manifest's are too many. */
+    /** The directory for the repacked files, used if the manifest has too many files. */
     public Path repacked() {
         return path.resolve(REPACKED);
     }
@@ -146,7 +143,7 @@ public final class StagingDirectory {
         return manifest.files().stream().map(file -> file(file.name())).toList();
     }
 
-    /** Deletes the directory and all in it, durably. */
+    /** Durably deletes the directory and its contents. */
     public void delete() throws IOException {
         if (files.isDirectory(path)) {
             files.deleteTree(path);
@@ -165,12 +162,12 @@ public final class StagingDirectory {
         if (files.size(complete) == file.size()) {
             return true;
         }
-        // Somebody cut it after it got its name.
+        // The file's size changed after it was verified.
         files.delete(complete);
         return false;
     }
 
-    /** Makes a directory and those above it that are missing, each durable in the one above. */
+    /** Creates a directory and its missing ancestors, and fsyncs the parent of each. */
     private void createDirectory(Path directory) throws IOException {
         if (files.isDirectory(directory)) {
             return;

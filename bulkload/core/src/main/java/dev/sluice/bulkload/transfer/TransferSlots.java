@@ -11,18 +11,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Limits how many replicas of this node download, or write a checkpoint, at once. Whoever comes when all slots are taken waits in one
- * queue, whatever app it belongs to: the highest priority first, among equals first come, first served. Every fourth slot is given to
- * whoever waits longest, so that nobody starves behind loads that others keep starting.
+ * Limits how many replicas of this node download or write a checkpoint concurrently. Waiters of all apps share one queue, ordered by
+ * priority and then by arrival. Every fourth slot goes to the longest waiter, which prevents starvation.
  *
- * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so
- * one app never blocks another. No app holds more than the limit.
+ * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so one
+ * app never blocks another. No app holds more than the limit.
  *
- * <p>Safe for use by any thread. The callbacks run in the thread that made a slot free, outside of any lock; they must
- * be short, and usually only hand a task to an event loop.
+ * <p>Thread-safe. Callbacks run outside any lock, in the thread that freed a slot. They must return quickly, and usually only submit a task
+ * to an event loop.
  */
 public final class TransferSlots {
-    /** One of so many slots goes to whoever waits longest. */
+    /** Every nth slot goes to the longest waiter. */
     private static final int LONGEST_WAIT_EVERY = 4;
 
     /** A holder without progress for this long is stalled. */
@@ -31,7 +30,7 @@ public final class TransferSlots {
     /** Slots beyond the limit. Bounds the threads and buffers of holders that never return. */
     static final int LENT_MAX = 64;
 
-    /** A holder may wait this many bytes of the throttle's rate for its next turn without being stalled. */
+    /** When throttled, the stall timeout is extended by the time that this many bytes take at the current rate. */
     private static final long THROTTLE_BACKLOG_BYTES = 4L << 20;
 
     private static final long REVIEW_MS = 250;
@@ -39,16 +38,16 @@ public final class TransferSlots {
     private final Clock clock;
     private final TransferThrottle throttle;
     private final Set<Ticket> held = new LinkedHashSet<>();
-    /** In the order of their coming. */
+    /** In arrival order. */
     private final List<Ticket> waiting = new ArrayList<>();
 
     private int limit;
-    /** Since the last one that went to whoever waited longest. */
+    /** Grants since the last grant to the longest waiter. */
     private int grants;
 
     private long reviewedAtMs;
 
-    /** Slots for that many replicas; 0 lets nobody download until the limit is raised. */
+    /** Creates the given number of slots. A limit of 0 blocks all transfers until it is raised. */
     public TransferSlots(int limit, TransferThrottle throttle, Clock clock) {
         this.clock = clock;
         this.throttle = throttle;
@@ -57,11 +56,10 @@ public final class TransferSlots {
     }
 
     /**
-     * Asks for a slot. Once it is there {@code onGranted} runs, possibly inside this call; {@link Ticket#isGranted} is
-     * true by then.
+     * Requests a slot. {@code onGranted} runs when it is granted, possibly within this call; {@link Ticket#isGranted} is true by then.
      *
-     * @param holder what lists show
-     * @param priority higher ones go first
+     * @param holder the name shown in listings
+     * @param priority higher priorities are served first
      */
     public Ticket acquire(int appId, String holder, int priority, Runnable onGranted) {
         Ticket ticket = new Ticket(appId, holder, priority, onGranted);
@@ -72,7 +70,7 @@ public final class TransferSlots {
         return ticket;
     }
 
-    /** Changes the number of slots. More start waiting replicas at once; fewer let the running ones finish. */
+    /** Changes the number of slots. An increase starts waiters immediately; a decrease lets running transfers finish. */
     public void setLimit(int limit) {
         synchronized (this) {
             this.limit = requireLimit(limit);
@@ -94,7 +92,7 @@ public final class TransferSlots {
         return findStalled().size();
     }
 
-    /** How many slots and places in the queue the app has. */
+    /** The number of slots that the app holds or waits for. */
     public synchronized int countOf(int appId) {
         return (int) Stream.concat(held.stream(), waiting.stream())
                 .filter(ticket -> ticket.appId == appId)
@@ -113,7 +111,7 @@ public final class TransferSlots {
         return held.stream().filter(ticket -> ticket.appId == appId);
     }
 
-    /** Lends the slots of holders that have stalled by now. Whoever waits calls this periodically. */
+    /** Lends out the slots of holders that have stalled. Waiters call this periodically. */
     public void review() {
         synchronized (this) {
             if (clock.nowMs() - reviewedAtMs < REVIEW_MS) {
@@ -130,7 +128,7 @@ public final class TransferSlots {
         return held.stream().filter(ticket -> ticket.progressAtMs <= beforeMs).toList();
     }
 
-    /** Holders that wait, the next one first. */
+    /** The names of the waiters, in grant order. */
     public synchronized List<String> waiting() {
         return order().stream().map(Ticket::holder).toList();
     }
@@ -156,7 +154,7 @@ public final class TransferSlots {
         granted.forEach(ticket -> ticket.onGranted.run());
     }
 
-    /** Those that wait, in the order in which they get their slots if nobody else comes. */
+    /** Returns the waiters in the order in which they would be granted slots if no others arrived. */
     private List<Ticket> order() {
         Deque<Ticket> byArrival = new ArrayDeque<>(waiting);
         Deque<Ticket> byPriority = new ArrayDeque<>(waiting.stream()
@@ -168,7 +166,7 @@ public final class TransferSlots {
             boolean toTheLongestWait = (grants + order.size()) % LONGEST_WAIT_EVERY == LONGEST_WAIT_EVERY - 1;
             Deque<Ticket> from = toTheLongestWait ? byArrival : byPriority;
             while (!order.add(from.removeFirst())) {
-                // It had its place from the other queue.
+                // Already placed through the other queue.
             }
         }
         return List.copyOf(order);
@@ -187,7 +185,7 @@ public final class TransferSlots {
         RELEASED
     }
 
-    /** A place in the queue, and then a slot. */
+    /** A request that first waits in the queue and then holds a slot. */
     public final class Ticket implements AutoCloseable {
         private final int appId;
         private final String holder;
@@ -207,26 +205,26 @@ public final class TransferSlots {
             return holder;
         }
 
-        /** The holder has moved bytes. */
+        /** Records that the holder has transferred bytes. */
         public void onProgress() {
             progressAtMs = clock.nowMs();
         }
 
-        /** True from the moment that the slot is there until it is released. */
+        /** True from the grant until the release. */
         public boolean isGranted() {
             synchronized (TransferSlots.this) {
                 return state == State.GRANTED;
             }
         }
 
-        /** How many are served before this one; 0 for the next one and for one that does not wait. */
+        /** The number of waiters ahead of this ticket; 0 if it is next or not waiting. */
         public int ahead() {
             synchronized (TransferSlots.this) {
                 return Math.max(0, order().indexOf(this));
             }
         }
 
-        /** Gives the slot, or the place in the queue, back. Doing it again changes nothing. */
+        /** Releases the slot or leaves the queue. Idempotent. */
         public void release() {
             synchronized (TransferSlots.this) {
                 if (state == State.GRANTED) {

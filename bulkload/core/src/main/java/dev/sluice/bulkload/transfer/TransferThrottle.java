@@ -6,16 +6,16 @@ import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.time.Clock;
 
 /**
- * How many bytes per second this node moves for loads, learning and checkpoints together: a token bucket.
+ * A token bucket that limits a node's combined transfer rate for loads, learning and checkpoints.
  *
- * <p>Bytes pass while the bucket is not empty, and may overdraw it; the next ones wait until that is paid back. So any
- * size passes, and the mean rate holds. Safe for use by any thread.
+ * <p>A request passes while the bucket is not empty and may overdraw it; later requests wait until the debt is repaid. Requests of any size
+ * thus pass, and the average rate holds. Thread-safe.
  */
 public final class TransferThrottle {
-    /** Largest burst after a rest, in milliseconds of the rate. */
+    /** The maximum burst after an idle period, in milliseconds at the configured rate. */
     static final long BURST_MS = 100;
 
-    /** A waiting thread looks at its stop signal, and at the rate, at least this often. */
+    /** A waiting thread checks its stop signal and the rate at least this often. */
     private static final long NAP_MS_MAX = 50;
 
     private final Clock clock;
@@ -25,7 +25,7 @@ public final class TransferThrottle {
     private long passedBytes;
     private volatile Turns turns = Turns.ANY_TIME;
 
-    /** At most that many bytes per second; 0 is no limit. */
+    /** Creates a throttle with the given rate; 0 means unlimited. */
     public TransferThrottle(long bytesPerSecondMax, Clock clock) {
         this.clock = clock;
         this.bytesPerSecondMax = requireRate(bytesPerSecondMax);
@@ -38,16 +38,15 @@ public final class TransferThrottle {
         return new TransferThrottle(0, clock);
     }
 
-    /** Changes the rate, also for those that wait already. 0 is no limit. */
+    /** Changes the rate, including for current waiters. 0 means unlimited. */
     public synchronized void setBytesPerSecondMax(long bytesPerSecondMax) {
         refill();
         long oldBytesPerSecondMax = this.bytesPerSecondMax;
         this.bytesPerSecondMax = requireRate(bytesPerSecondMax);
         tokens = Math.min(tokens, burst());
         if (tokens < 0) {
-            // What was overdrawn is owed for the time that it was owed before: else a rate that changes all the time
-            // would
-            // never be paid back. It is soon forgiven, so that a wait at a very low old rate ends at once.
+            // Rescale the debt to keep its duration; otherwise frequent rate changes would keep it from being repaid.
+            // Cap the duration so that a wait caused by a very low old rate ends promptly.
             double owedMs = oldBytesPerSecondMax == 0 ? 0 : -tokens * 1000 / oldBytesPerSecondMax;
             tokens = -Math.min(owedMs, BURST_MS) * bytesPerSecondMax / 1000;
         }
@@ -57,15 +56,12 @@ public final class TransferThrottle {
         return bytesPerSecondMax;
     }
 
-    /** All bytes that passed since this was made. */
+    /** The total bytes admitted since creation. */
     public synchronized long passedBytes() {
         return passedBytes;
     }
 
-    /**
-     * Lets the bytes pass and returns 0, or returns the milliseconds after which asking again makes sense; then nothing
-     * has passed.
-     */
+    /** Admits the bytes and returns 0, or admits nothing and returns the milliseconds to wait before retrying. */
     public synchronized long tryAcquire(int bytes) {
         if (bytesPerSecondMax == 0) {
             passedBytes += bytes;
@@ -89,12 +85,12 @@ public final class TransferThrottle {
         }
     }
 
-    /** From now on what has passed is hashed, written and checked in these turns. */
+    /** Sets the scheduler that paces the hashing, writing and verification of transferred data. */
     public void setTurns(Turns turns) {
         this.turns = turns;
     }
 
-    /** Waits until this thread may do so. */
+    /** Blocks until this thread may hash, write or verify data. */
     public Turns.Turn takeTurn(StopSignal stop) throws StoppedException {
         return turns.take(stop);
     }

@@ -1,8 +1,8 @@
 /**
- * Brings the files of a set onto this machine's disk: who may download, how fast, and the download itself.
+ * Downloads the files of a set to local disk, with concurrency and rate limits. Start with {@link Downloader}.
  *
- * <p>A file has its final name only once its content was checked and is durable, so that whatever ends a process, the
- * names in a {@link StagingDirectory} say what need not be fetched again.
+ * <p>A file gets its final name only once it is verified and durable. After any crash, the names in a {@link StagingDirectory} therefore
+ * show which files need not be downloaded again.
  */
 @NullMarked
 package dev.sluice.bulkload.transfer;

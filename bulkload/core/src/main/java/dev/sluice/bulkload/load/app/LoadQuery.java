@@ -39,6 +39,8 @@ public final class LoadQuery {
     private final Function<Gpid, Map<HostPort, Long>> keptForMs;
 
     /**
+     * Creates a query for one app.
+     *
      * @param live tests whether a node is alive
      * @param mayPublish tests whether it is a partition's turn to publish, see {@link PublishTurns}
      * @param keptForMs the nodes that may rejoin a partition, with the time left until their replicas are reassigned
