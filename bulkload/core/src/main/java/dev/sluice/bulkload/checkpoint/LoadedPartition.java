@@ -29,16 +29,16 @@ import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
 /**
- * Makes the files that a load has brought into a partition the first layer of a checkpoint in the same store.
+ * Reuses the files that a load imported into a partition as the first layer of a checkpoint in the same store.
  *
- * <p>They are somebody else's, who may write into them at any time. So they are copied and never linked, and it is the copies that
- * are read, one at a time: for their checksums, and for the digests of their rows.
+ * <p>Their owner may overwrite the files at any time, so they are copied and never linked. The copies are then read one at a time, to
+ * verify their checksums and compute their row digests.
  */
 final class LoadedPartition {
-    /** One lies on the server's disk while it is read. */
+    /** Limits local disk use: each file is downloaded to the server's disk to be read. */
     private static final long FILE_BYTES_MAX = 1L << 30;
 
-    /** With the facts of many more, a manifest could be too large to be read. */
+    /** With many more files, their statistics could make the manifest exceed its size limit. */
     private static final int FILES_MAX = 2_000;
 
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -51,10 +51,10 @@ final class LoadedPartition {
     private final LongConsumer onTakenOver;
 
     /**
-     * Nothing is copied yet.
+     * Creates the copier without copying anything.
      *
-     * @param directory for the file that is being read
-     * @param onTakenOver hears of bytes as they are checked
+     * @param directory holds the local copy of the file being read
+     * @param onTakenOver receives byte counts as the files are verified
      */
     LoadedPartition(
             PartitionUpload.Parent loaded,
@@ -72,10 +72,10 @@ final class LoadedPartition {
     }
 
     /**
-     * Returns the layer once all of it is in the checkpoint's place.
+     * Copies the files into the checkpoint's directory and returns them as a layer.
      *
-     * @param digest of the manifest that was loaded
-     * @param keys takes the key of each row with the digest of its value
+     * @param digest digest of the manifest that was loaded
+     * @param keys receives the key and value digest of each row
      */
     ParentPartition copy(String digest, SetWriter set, String buildName, PartitionWriter.Target keys)
             throws IOException, SourceException, StoppedException {
@@ -100,7 +100,7 @@ final class LoadedPartition {
                 copies, new Layer(copies.size(), rows.bytes(), keys.finish().files()));
     }
 
-    /** Of a checkpoint that was restored only the first layer: what the others have becomes one, with all that has changed since. */
+    /** For a restored checkpoint, only the first layer is reused. Its other layers and all later changes become one new layer. */
     private List<SstFile> fitFiles(PartitionSource source, String digest) throws IOException {
         Manifest manifest = UploadedSet.read(patience, () -> source.readManifest(digest));
         List<SstFile> files = manifest.layers().isEmpty()
@@ -127,12 +127,12 @@ final class LoadedPartition {
         });
     }
 
-    /** Returns its CRC32C; fails unless it is the file that was loaded. */
+    /** Downloads the copy and returns its CRC32C. Fails if it differs from the file that was loaded. */
     private int fetch(SstFile copy, SstFileName original, Path local) throws IOException, StoppedException {
         MessageDigest md5 = SmallFiles.newMd5();
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
-        // One byte more shows a file that has grown.
+        // Read one extra byte to detect a file that has grown.
         try (InputStream in = checkpoint.partition(partitionIndex).open(copy, 0, copy.size() + 1);
                 OutputStream out = Files.newOutputStream(local)) {
             int read;

@@ -26,8 +26,8 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Finds out of loaded files what a checkpoint says of those that it writes: the facts of each file, and a digest of each row. Refuses
- * what cannot be a first layer, which has each key once, in order, and no deletion mark.
+ * Computes the checkpoint metadata for loaded files: per-file statistics and per-row digests. Rejects files that cannot form a first layer,
+ * which needs unique, sorted keys and no deletion markers.
  */
 final class LoadedRows {
     static {
@@ -39,18 +39,18 @@ final class LoadedRows {
     private byte[] lastKey = new byte[0];
     private long bytes;
 
-    /** @param keys takes the key of each row with the digest of its value */
+    /** @param keys receives the key and value digest of each row */
     LoadedRows(PartitionWriter.Target keys, StopSignal stop) throws IOException {
         this.digests = new ChangedRows(new MergeCursor(List.of()), (key, value, digest) -> keys.add(key, digest));
         this.stop = stop;
     }
 
-    /** Keys and values so far. */
+    /** The total size of the keys and values read so far. */
     long bytes() {
         return bytes;
     }
 
-    /** Reads the next file; its facts have no checksum yet. */
+    /** Reads the next file. The returned statistics have no checksum yet. */
     SstFacts read(SstFileName name, Path path) throws IOException, SourceException, StoppedException {
         try (Options options = new Options();
                 ReadOptions uncached = new ReadOptions().setFillCache(false);

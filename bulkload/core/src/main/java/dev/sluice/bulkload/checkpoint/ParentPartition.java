@@ -20,17 +20,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The partition of an older checkpoint, whose layers a new one has too. They are linked into the new one's place, so that neither
- * needs the other.
+ * The layers that an incremental checkpoint reuses from a partition of its parent. They are linked into the new checkpoint's directory, so
+ * neither checkpoint depends on the other.
  */
 final class ParentPartition {
     /**
-     * A restore takes in all layers, and each costs it a little. If there are so many only the first is kept: what has changed since
-     * is one layer again.
+     * Every layer slows a restore slightly. At this count only the first layer is reused, and all changes since then form one new layer.
      */
     static final int LAYERS_MAX = 8;
 
-    /** Of a partition with this many times the bytes of its rows a restore takes half as long again at most. */
+    /** Maximum ratio of stored to live bytes. At this ratio a restore takes at most 50% longer. */
     private static final double BYTES_SHARE_MAX = 1.4;
 
     static final ParentPartition NONE = new ParentPartition(List.of(), List.of());
@@ -45,12 +44,12 @@ final class ParentPartition {
         this.rowBytes = rowBytes(layers);
     }
 
-    /** One layer that is in the new one's place already. */
+    /** Returns a parent of one layer whose files are already in the new checkpoint's directory. */
     static ParentPartition of(List<SstFile> files, Layer layer) {
         return new ParentPartition(files, List.of(layer));
     }
 
-    /** What is kept of that partition; fails if it does not say of all its rows which they are. */
+    /** Reads the reusable layers of a partition. Fails if the parent has no row digests. */
     static ParentPartition read(FileSetSource source, int partitionIndex, Patience patience) throws IOException {
         BulkLoadInfo info = UploadedSet.read(patience, source::readInfo);
         if (partitionIndex >= info.partitionCount()) {
@@ -64,7 +63,7 @@ final class ParentPartition {
         List<Layer> kept = layers.size() < LAYERS_MAX ? layers : layers.subList(0, 1);
         int filesKept = kept.stream().mapToInt(Layer::files).sum();
         List<SstFile> files = manifest.files().subList(0, filesKept);
-        // What is damaged there would be in every later one.
+        // Damage in the parent would be inherited by every later checkpoint.
         UploadedSet.read(patience, () -> {
             source.partition(partitionIndex).checkSizes(new Manifest(files));
             return files;
@@ -72,7 +71,7 @@ final class ParentPartition {
         return new ParentPartition(files, kept);
     }
 
-    /** The keys of its rows, each with a digest of the value; closed by the caller. */
+    /** Opens a cursor over the keys and value digests of the parent's rows. The caller must close it. */
     SstMerge keys(PartitionCopies copies, int partitionIndex, StopSignal stop)
             throws IOException, SourceException, StoppedException {
         List<SstFile> keys =
@@ -85,7 +84,7 @@ final class ParentPartition {
         void make(SstFile original, SstFile linked) throws IOException;
     }
 
-    /** The same with all its files in the place of the set that is written. */
+    /** Links all files into the set being written, and returns the layers under their new names. */
     ParentPartition linked(String buildName, Link link) throws IOException {
         Manifest older = Manifest.ofLayers(files, layers, 0);
         Manifest linked = older.renamed(number -> new SstFileName("%s-kept-%05d.sst".formatted(buildName, number)));
@@ -95,14 +94,14 @@ final class ParentPartition {
         return new ParentPartition(linked.files(), linked.layers());
     }
 
-    /** Ends early what would not be worth it at the end. */
+    /** Aborts an incremental upload early once so much has changed that it cannot be worthwhile. */
     void requireFewReplaced(long replacedBytes) throws UnfitParentException {
         if (replacedBytes > (BYTES_SHARE_MAX - 1) * rowBytes) {
             throw new UnfitParentException(replacedBytes + " of its " + rowBytes + " bytes, or more, have changed");
         }
     }
 
-    /** A first layer is to have most rows: all above it are written again whenever there are {@link #LAYERS_MAX}. */
+    /** The first layer must hold most rows, because all other layers are rewritten whenever there are {@link #LAYERS_MAX}. */
     void requireLargerThan(long newBytes) throws UnfitParentException {
         if (newBytes > rowBytes) {
             throw new UnfitParentException("its " + rowBytes + " bytes are less than half of the partition");
@@ -110,10 +109,10 @@ final class ParentPartition {
     }
 
     /**
-     * What the partition has with another layer on top.
+     * Returns the partition's manifest with a new layer on top.
      *
-     * @param newFiles of that layer; none if nothing has changed
-     * @param rows that the partition has now, and their bytes
+     * @param newFiles files of the new layer; empty if nothing has changed
+     * @param rows the partition's current row count
      */
     Manifest with(List<SstFile> newFiles, long newBytes, List<SstFile> newKeys, long rows, long bytes)
             throws UnfitParentException {

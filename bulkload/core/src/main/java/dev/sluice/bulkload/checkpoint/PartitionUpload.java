@@ -23,7 +23,6 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.BuildMeter;
 import dev.sluice.bulkload.write.BuildName;
 import dev.sluice.bulkload.write.PartitionWriter;
-import dev.sluice.bulkload.write.SetSwitch;
 import dev.sluice.bulkload.write.SetWriter;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.Clock;
@@ -36,11 +35,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the rows of one partition into a store, as files of a set that somebody else completes with {@link SetSwitch}. Several
- * may do so for the same partition: no two write files of the same name, and the digest of a manifest says whose they are.
+ * Uploads the rows of one partition as files of a set that {@link UploadedSet} completes later. Several uploads of the same partition may
+ * run concurrently: their file names never collide, and the manifest digest identifies each upload's files.
  *
- * <p>Beside the rows it writes their keys with digests of the values. By these a later upload finds the rows that have changed
- * since, and writes no others.
+ * <p>It also writes the keys with digests of their values, from which a later incremental upload finds the changed rows.
  */
 public final class PartitionUpload implements PartitionSink {
     private final BlockStore store;
@@ -64,10 +62,10 @@ public final class PartitionUpload implements PartitionSink {
     private boolean isKept;
 
     /**
-     * An older set in the same store, with as many partitions.
+     * An older set in the same store, with the same number of partitions.
      *
-     * @param throttle for what is read of it
-     * @param loadedDigest of the partition's manifest, if the set is one that was loaded; empty if it is a checkpoint of the app
+     * @param throttle limits reads from the parent
+     * @param loadedDigest digest of the partition's manifest if the set was loaded; empty if it is an app checkpoint
      */
     public record Parent(
             FileSetLocation location,
@@ -75,18 +73,18 @@ public final class PartitionUpload implements PartitionSink {
             Clock clock,
             StopSignal stop,
             Optional<String> loadedDigest) {
-        /** A checkpoint of the app. */
+        /** Creates a parent that is an app checkpoint. */
         public Parent(FileSetLocation location, TransferThrottle throttle, Clock clock, StopSignal stop) {
             this(location, throttle, clock, stop, Optional.empty());
         }
     }
 
     /**
-     * Begins a partition.
+     * Creates an upload.
      *
-     * @param parent whose rows are taken over without being written again; empty if all are written
-     * @param directory for the file that is being written
-     * @param nowWallMs part of the names of the files
+     * @param parent the set whose files are reused; empty for a full upload
+     * @param directory holds the local file being written
+     * @param nowWallMs becomes part of the file names
      */
     public PartitionUpload(
             BlockStore store,
@@ -108,7 +106,7 @@ public final class PartitionUpload implements PartitionSink {
         this.keys = writer(buildName + "-keys").open(partitionIndex);
     }
 
-    /** Begins a partition whose rows are all written. */
+    /** Creates a full upload. */
     public PartitionUpload(
             BlockStore store,
             FileSetLocation location,

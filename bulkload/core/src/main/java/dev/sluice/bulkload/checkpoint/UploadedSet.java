@@ -20,11 +20,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set in a directory of its own, whose partitions are brought by {@link PartitionUpload}s. It is there once {@link #complete} has
- * written the description, and does not change from then on.
+ * A file set in its own directory, whose partitions are written by {@link PartitionUpload}s. The set exists once {@link #complete} has
+ * written the description, and is immutable from then on.
  *
- * <p>Each manifest lies there twice: the description names it by its digest, and readers that know no digests look for it in its
- * place. So two that complete the same set at once do no harm to readers that look at digests, as Sluice does.
+ * <p>Each manifest is stored twice: under its digest, as the description references it, and at the regular path for readers that ignore
+ * digests. Concurrent completions of the same set are therefore harmless to readers that use digests, as Sluice does.
  */
 public final class UploadedSet {
     /** Exists from before the first partition is written until the description is. */
@@ -35,17 +35,17 @@ public final class UploadedSet {
     private final FileSetSource source;
     private final Patience patience;
     private final SmallFiles files;
-    /** One that is not empty stays, and is not waited for. */
+    /** Deletes directories without retries. A directory that is not empty is left in place. */
     private final SmallFiles directories;
 
-    /** The set of that place, whatever is there of it yet. */
+    /** Creates a handle for the set at the location, which need not exist yet. */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience) {
         this(store, location, patience, "");
     }
 
     /**
-     * The same for a cluster that writes it. Another one may have begun in the same millisecond, and so in the same place: what that has
-     * completed is neither taken for this one's, nor deleted.
+     * Creates a handle for the writing cluster. Another cluster may have started in the same millisecond and thus chosen the same location.
+     * A set completed by that cluster is neither accepted nor deleted.
      */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience, String clusterId) {
         this.clusterId = clusterId;
@@ -64,7 +64,7 @@ public final class UploadedSet {
         return read(patience, read);
     }
 
-    /** Reads a part of a set, and again while the store fails in ways that may go away. */
+    /** Reads a part of a set, retrying transient store failures. */
     static <T> T read(Patience patience, Read<T> read) throws IOException {
         return patience.call(() -> {
             try {
@@ -77,7 +77,7 @@ public final class UploadedSet {
         });
     }
 
-    /** Lets the writers of partitions recognize that they see the same directory as whoever completes the set. */
+    /** Writes the marker by which partition writers verify that they see the same directory as the meta leader. */
     public void writeMarker() throws IOException {
         files.put(markerPath(), new byte[0]);
     }
@@ -90,7 +90,7 @@ public final class UploadedSet {
         }
     }
 
-    /** In this order: the marker is deleted after the description is written. */
+    /** The order of the checks matters: the marker is deleted after the description is written. */
     private boolean isBegun() throws IOException {
         return exists(markerPath()) || exists(location.infoPath());
     }
@@ -106,7 +106,7 @@ public final class UploadedSet {
         return location.directory() + "/" + MARKER_NAME;
     }
 
-    /** Asks for the file itself: a network file system may answer a listing from its cache. */
+    /** Queries the file itself, because a network file system may answer a listing from its cache. */
     private boolean exists(String path) throws IOException {
         try {
             return patience.call(() -> source.store().size(path)) >= 0;
@@ -160,16 +160,16 @@ public final class UploadedSet {
     }
 
     /**
-     * Makes the partitions a set, unless somebody has done so already; returns the manifests that it has.
+     * Completes the set unless it is already complete, and returns its manifests.
      *
-     * @param info without digests
-     * @param digests of the manifests, by partition
+     * @param info the description, without digests
+     * @param digests manifest digests, by partition
      */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests) throws IOException {
         return complete(info, digests, 0);
     }
 
-    /** The same for a checkpoint that goes on from that one. */
+    /** Completes an incremental checkpoint with the given parent epoch. */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests, long parentEpoch) throws IOException {
         if (!isThere()) {
             List<Manifest> manifests = readWritten(digests);
@@ -180,7 +180,7 @@ public final class UploadedSet {
                 files.putNew(
                         location.infoPath(), info.withManifests(manifests).toJson(new Origin(clusterId, parentEpoch)));
             } catch (IOException e) {
-                // The answer may have been lost, or somebody else was first.
+                // The response may have been lost, or another writer may have won.
                 if (!isThere()) {
                     throw e;
                 }
@@ -196,7 +196,7 @@ public final class UploadedSet {
         return there;
     }
 
-    /** Somebody may have deleted them meanwhile, because the set was given up. */
+    /** The files may have been deleted meanwhile, because the checkpoint was abandoned. */
     private void requireFiles(List<Manifest> manifests) throws IOException {
         for (int i = 0; i < manifests.size(); i++) {
             String path = location.partitionPath(i);
@@ -230,7 +230,7 @@ public final class UploadedSet {
         return List.of(manifests);
     }
 
-    /** Deletes what is needless, once nobody completes it any more: all, or what others wrote for the partitions of a set that is there. */
+    /** Deletes the unreferenced files of a complete set, or all of an incomplete set. Call only when no completion can be in progress. */
     public void tidy() throws IOException {
         if (isThere()) {
             deleteNeedless();
@@ -239,7 +239,7 @@ public final class UploadedSet {
         }
     }
 
-    /** Deletes what others wrote for the same partitions. The set must be complete. */
+    /** Deletes the files of other uploads of the same partitions. The set must be complete. */
     public void deleteNeedless() throws IOException {
         files.deleteQuietly(markerPath());
         List<String> digests = read(source::readInfo).manifestDigests();
@@ -254,7 +254,7 @@ public final class UploadedSet {
         });
     }
 
-    /** Deletes all that is there, the description first; of another cluster's set only what is needless. */
+    /** Deletes the set, description first. If it belongs to another cluster, deletes only unreferenced files. */
     public void delete() throws IOException {
         if (isOfAnotherCluster()) {
             deleteNeedless();

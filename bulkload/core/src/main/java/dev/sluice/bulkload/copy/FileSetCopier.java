@@ -20,20 +20,20 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Copies a set within its store, by the same rules as {@link FileSetBuilder}: the copy has file names of its own, and takes the place
- * of an older set in one step. A signature is not copied, as it is of the old names.
+ * Copies a set within its store, with the same guarantees as {@link FileSetBuilder}: the copy has unique file names and atomically replaces
+ * an older set. The signature is not copied, because it covers the old names.
  */
 public final class FileSetCopier {
     private final FileSetSource from;
     private final FileSetLocation location;
 
-    /** @param location of the copy, in the same store */
+    /** Creates a copier to {@code location} in the same store. */
     public FileSetCopier(FileSetSource from, FileSetLocation location) {
         this.from = from;
         this.location = location;
     }
 
-    /** Returns what the copy has. The listener hears of the bytes of each file. */
+    /** Copies the set and returns the copy's manifests. The listener receives the size of each copied file. */
     public List<Manifest> copy(StopSignal stop, LongConsumer onCopied)
             throws SourceException, IOException, StoppedException {
         FileSetSource.Description described = from.readAll();

@@ -40,10 +40,9 @@ import java.util.function.Consumer;
 /**
  * Rewrites a set for another number of partitions, in one pass and without sorting.
  *
- * <p>A row is in partition {@code hash mod M} and goes to {@code hash mod N}. With {@code g = gcd(M, N)}, the partitions of
- * either set that leave the same rest when divided by {@code g} hold the same rows: {@code M / g} are merged and dealt out to
- * {@code N / g}, one group after the other. So many files are read and written at the same time; disk is needed for one group
- * of the old set, unless its store is on this machine.
+ * <p>A row moves from partition {@code hash mod M} to {@code hash mod N}. With {@code g = gcd(M, N)}, the old and new partitions whose
+ * indexes are congruent modulo {@code g} hold the same rows. Group by group, {@code M / g} partitions are merged and distributed to {@code
+ * N / g}, with that many files open at once. Unless the store is local, one group of the old set must fit on the local disk.
  */
 public final class FileSetResharder {
     private static final int ROWS_BETWEEN_REPORTS = 1024;
@@ -56,8 +55,8 @@ public final class FileSetResharder {
     private final int valueVersion;
 
     /**
-     * @param copies brings files of the old set here
-     * @param options whose description is that of the new set; memory, threads, bad rows and time have no meaning
+     * @param copies provides local files of the old set
+     * @param options contains the new set's description; the memory, thread and bad row limits are ignored
      */
     public FileSetResharder(
             FileSetSource from,
@@ -69,9 +68,9 @@ public final class FileSetResharder {
     }
 
     /**
-     * The same for a set whose values are of another version. The new set's are of the one that is loaded.
+     * Creates a resharder that also converts values to the loadable value version.
      *
-     * @param valueVersion of the old set: {@value BulkLoadInfo#VALUE_VERSION}, or 0 for values without a timetag
+     * @param valueVersion value version of the old set: {@value BulkLoadInfo#VALUE_VERSION}, or 0 for values without a timetag
      */
     public FileSetResharder(
             FileSetSource from,
@@ -92,9 +91,9 @@ public final class FileSetResharder {
     }
 
     /**
-     * Writes the new set, by the same rules as {@link FileSetBuilder}. The listener must be short.
+     * Writes the new set, with the same guarantees as {@link FileSetBuilder}. The listener must return quickly.
      *
-     * @throws SourceException if the old set is not right
+     * @throws SourceException if the old set is invalid
      */
     public BuildResult reshard(StopSignal stop, Consumer<BuildProgress> listener)
             throws SourceException, IOException, StoppedException {
@@ -104,7 +103,7 @@ public final class FileSetResharder {
     /**
      * Writes the new set with or without the deleted keys that an app checkpoint records.
      *
-     * @throws SourceException if the old set is not right
+     * @throws SourceException if the old set is invalid
      */
     public BuildResult reshard(boolean keepsTombstones, StopSignal stop, Consumer<BuildProgress> listener)
             throws SourceException, IOException, StoppedException {
@@ -234,7 +233,7 @@ public final class FileSetResharder {
         }
     }
 
-    /** The value as it is loaded: one of version 0 has its data right behind the expiry. */
+    /** Converts a value to the loadable version. In version 0, the data directly follows the expiry. */
     private byte[] stored(byte[] key, byte[] value) throws SourceException {
         if (valueVersion == BulkLoadInfo.VALUE_VERSION) {
             requireTimetag(key, value);
@@ -253,7 +252,7 @@ public final class FileSetResharder {
                 .array();
     }
 
-    /** So that no value of version 0 gets into a set that says it has none. */
+    /** Keeps values of version 0 out of a set that declares version 1. */
     private void requireTimetag(byte[] key, byte[] value) throws SourceException {
         String problem = value.length < StoredValue.HEADER_BYTES
                 ? "has a value of " + value.length + " bytes, shorter than the header of value version 1"

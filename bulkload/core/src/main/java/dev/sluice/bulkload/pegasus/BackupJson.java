@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** One of the small files of a backup. */
+/** Reads one of the JSON metadata files of a Pegasus backup. */
 final class BackupJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int BYTES_MAX = 16 * 1024 * 1024;

@@ -22,8 +22,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a backup, one partition after the other. The files of one are copied to this machine, compared with what the backup
- * says of them, and read. Owned by one thread.
+ * Reads the rows of a backup, partition by partition. Each partition's files are downloaded, verified against the backup's metadata, and
+ * then read. Not thread-safe.
  */
 public final class BackupRows implements RowSource {
     private static final int BUFFER_BYTES = 1024 * 1024;
@@ -40,10 +40,10 @@ public final class BackupRows implements RowSource {
     private long bytesHere;
 
     /**
-     * Nothing is read yet.
+     * Creates the reader without reading anything.
      *
-     * @param directory for the files of one partition; made and deleted by this
-     * @param nowWallMs rows that have expired by then are left out, and times to live are counted from there
+     * @param directory holds the files of one partition; created and deleted by this reader
+     * @param nowWallMs rows expired by this time are skipped, and TTLs are computed relative to it
      */
     public BackupRows(PegasusBackup backup, Path directory, long nowWallMs, StopSignal stop) {
         this.patience = new Patience(backup.store(), stop);
@@ -74,13 +74,13 @@ public final class BackupRows implements RowSource {
         }
     }
 
-    /** Null for what no reader would see. */
+    /** Returns null for a row that is invisible to clients. */
     private @Nullable Row row(ReplicaDatabase open) throws IOException {
         byte[] key = open.key();
         byte[] value = open.value();
         bytesHere += key.length + value.length;
         if (key.length == 0) {
-            return null; // Pegasus' own, which moves the decree forward
+            return null; // Pegasus' internal empty write, which advances the decree
         }
         ValueFormat format = open.format();
         if (!StoredKey.isValid(key) || !format.isValid(value)) {
@@ -96,7 +96,7 @@ public final class BackupRows implements RowSource {
         if (owner != partition || StoredValue.isExpired(expiry, expiryNow)) {
             return null;
         }
-        // What lasts until after the year 2083 lasts for ever.
+        // An expiry after the year 2083 is treated as no expiry.
         long ttl = expiry == StoredValue.NEVER || expiry < 0 ? 0 : expiry - expiryNow;
         return new Row(StoredKey.hashKey(key), StoredKey.sortKey(key), format.userData(value), ttl);
     }

@@ -16,14 +16,14 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * The file set that is made of a backup.
+ * Converts a Pegasus backup to a file set.
  *
- * @param temporary for files on their way
- * @param nowWallMs from which times to live count
+ * @param temporary directory for temporary files
+ * @param nowWallMs the time from which TTLs are computed
  */
 public record BackupSet(
         PegasusBackup backup, BlockStore store, FileSetLocation location, Path temporary, long nowWallMs) {
-    /** Makes it, with so many partitions; 0: as many as the table had. */
+    /** Builds the set with the given number of partitions; 0 keeps the table's partition count. */
     public BuildResult build(int partitions, StopSignal stop, Consumer<BuildProgress> progress)
             throws IOException, BuildException, StoppedException {
         int count = partitions == 0 ? backup.partitions().size() : partitions;

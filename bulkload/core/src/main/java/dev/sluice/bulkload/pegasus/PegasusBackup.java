@@ -37,7 +37,7 @@ public record PegasusBackup(BlockStore store, String directory, String appName, 
         }
     }
 
-    /** Reads what the backup says of itself. Throws what is wrong with the first file that is missing or not as it should be. */
+    /** Reads the backup's metadata. Throws for the first metadata file that is missing or invalid. */
     public static PegasusBackup open(BlockStore store, String directory) throws IOException {
         BackupJson app;
         try {
@@ -75,7 +75,7 @@ public record PegasusBackup(BlockStore store, String directory, String appName, 
         return new Checkpoint(path, files);
     }
 
-    /** It becomes part of a path. */
+    /** The name becomes part of a path, so it must be a single safe element. */
     private static String requireName(String path, String name) throws IOException {
         if (!NAME.matcher(name).matches()) {
             throw new IOException(path + ": a name that is no single word of letters, digits, '.', '_' and '-'");

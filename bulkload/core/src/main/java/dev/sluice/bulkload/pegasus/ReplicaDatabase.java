@@ -17,7 +17,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** The RocksDB database of one replica of Pegasus, opened to be read. Owned by one thread. */
+/** The RocksDB database of one Pegasus replica, opened read-only. Not thread-safe. */
 final class ReplicaDatabase implements AutoCloseable {
     static final String META_FAMILY = "pegasus_meta_cf";
     static final String VERSION_KEY = "pegasus_data_version";
@@ -46,7 +46,7 @@ final class ReplicaDatabase implements AutoCloseable {
         ColumnFamilyHandle data = handles.get(indexOf(families, "default"));
         int meta = indexOf(families, META_FAMILY);
         byte[] version = meta < 0 ? null : db.get(handles.get(meta), VERSION_KEY.getBytes(StandardCharsets.UTF_8));
-        // Databases of early releases do not say.
+        // Databases of early Pegasus releases do not record the version.
         String text = version == null ? "0" : new String(version, StandardCharsets.UTF_8);
         format = switch (text) {
             case "0" -> ValueFormat.V0;
@@ -54,7 +54,7 @@ final class ReplicaDatabase implements AutoCloseable {
             case "2" -> ValueFormat.V2;
             default -> throw new IOException(path + ": value version '" + text + "', expected 0, 1 or 2");
         };
-        // Keys were ordered by a prefix extractor of Pegasus, which is not here.
+        // Use total order, because Pegasus' prefix extractor is not available here.
         rows = opening(db.newIterator(
                 data, opening(new ReadOptions().setTotalOrderSeek(true).setFillCache(false))));
     }

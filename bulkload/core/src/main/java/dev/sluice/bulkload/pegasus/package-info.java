@@ -1,4 +1,4 @@
-/** What Apache Pegasus has stored by itself, read without its servers. */
+/** Reads Apache Pegasus backups without a Pegasus server. Start with {@link dev.sluice.bulkload.pegasus.PegasusBackup}. */
 @NullMarked
 package dev.sluice.bulkload.pegasus;
 

@@ -12,21 +12,21 @@ import java.util.function.LongConsumer;
 /** Rewrites the files of one partition as fewer and larger ones with the same rows. */
 @FunctionalInterface
 public interface Repacker {
-    /** Name of a new file, counted from 0. */
+    /** Returns the name of the new file with the given 0-based number. */
     static String fileName(int number) {
         return number + ".sst";
     }
 
     /**
-     * Returns the new files in order, named by {@link #fileName}, once they are durable; empty if too many of the files overlap to be
-     * merged. The list has no file if no row is left. Throws {@link SourceException} if a file does not hold rows only;
-     * after a failure or a stop some of the new files may be there.
+     * Returns the new files in order, named by {@link #fileName}, once they are durable; empty if too many files overlap to be merged. The
+     * list is empty if no row is left. Throws {@link SourceException} if a file contains anything but puts. After a failure or a stop, some
+     * new files may remain.
      *
-     * @param sources in the order of the manifest: of rows with the same key the one in the last file stays
-     * @param directory empty
+     * @param sources in manifest order; for equal keys the last file wins
+     * @param directory an empty output directory
      * @param targetBytes size at which a new file ends
-     * @param keepsTombstones false to drop them, like deletion marks
-     * @param onWritten hears of the bytes of each new file
+     * @param keepsTombstones false to drop tombstones, like deletion markers
+     * @param onWritten receives the size of each new file that reaches the target size
      */
     Optional<List<Path>> repack(
             List<Path> sources,

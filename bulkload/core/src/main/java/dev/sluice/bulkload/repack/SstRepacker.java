@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 
-/** Repacks SST files by one merge. Keeps a block and the index of each overlapping file in memory, at most 500 of them. */
+/** Repacks SST files in a single merge. Holds one block and the index of each overlapping file in memory, for at most 500 files. */
 public final class SstRepacker implements Repacker {
     private static final int ROWS_BETWEEN_STOP_CHECKS = 4096;
 

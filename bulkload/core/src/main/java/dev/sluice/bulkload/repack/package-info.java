@@ -1,4 +1,4 @@
-/** Files of a set that are too many are rewritten as few before an engine takes them. */
+/** Merges many small SST files into a few large ones before ingestion. Start with {@link dev.sluice.bulkload.repack.Repacker}. */
 @NullMarked
 package dev.sluice.bulkload.repack;
 

@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * Finds out what has changed since a checkpoint: takes all rows of today in order, compares them with the digests of those that the
- * checkpoint has, and hands on what is new or different, with a {@link DeletionMark} for each that is gone.
+ * Computes the changes since a checkpoint. It compares the current rows, in key order, with the checkpoint's row digests, and emits new and
+ * changed rows, plus a {@link DeletionMark} for each removed row.
  */
 public final class ChangedRows {
     private final RowCursor before;
@@ -19,24 +19,24 @@ public final class ChangedRows {
     private boolean hasBefore;
     private long replacedBytes;
 
-    /** Takes what has changed, in order. */
+    /** Receives the changes in key order. */
     public interface Target {
         /**
-         * The next of them.
+         * Receives the next change.
          *
-         * @param digest what the next checkpoint compares with; the mark itself for a deletion mark
+         * @param digest the value digest for the next checkpoint to compare; for a deletion marker, the marker itself
          */
         void add(byte[] storedKey, byte[] storedValue, byte[] digest) throws IOException;
     }
 
-    /** @param before the keys that the checkpoint has, each with the digest of its value; none if all rows are to be handed on */
+    /** Compares against {@code before}, the checkpoint's keys with their value digests. An empty cursor emits all rows. */
     public ChangedRows(RowCursor before, Target target) throws IOException {
         this.before = before;
         this.target = target;
         this.hasBefore = before.next();
     }
 
-    /** The next row of today. */
+    /** Adds the next current row. */
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
         int order = hasBefore ? Arrays.compareUnsigned(before.key(), storedKey) : 1;
         while (order < 0) {
@@ -55,21 +55,21 @@ public final class ChangedRows {
         }
     }
 
-    /** There is no further row. */
+    /** Ends the input, and emits deletion markers for the checkpoint's remaining keys. */
     public void finish() throws IOException {
         while (hasBefore) {
             markGone();
         }
     }
 
-    /** Keys and values of the rows so far that the checkpoint has with another value. */
+    /** The total key and value size of the rows so far that the checkpoint has with a different value. */
     public long replacedBytes() {
         return replacedBytes;
     }
 
     /**
-     * What is compared in place of a value; stored, so it stays as it is. The two checksums miss a change once in 2^64, like one of 64
-     * bits. Processors compute them in a tenth of the time that it takes to write the row; an MD5 takes longer than that.
+     * The value digest. It is persisted, so the algorithm must not change. The two CRCs miss a change with probability 2^-64, like one
+     * 64-bit checksum. They take a tenth of the time needed to write the row, whereas an MD5 takes longer than the write.
      */
     private byte[] digestOf(byte[] storedValue) {
         return ByteBuffer.allocate(2 * Integer.BYTES)

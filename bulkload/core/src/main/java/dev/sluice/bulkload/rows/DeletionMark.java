@@ -5,18 +5,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The value that stands in a later layer of a set for a row that is gone. It expired before any row was written, so an engine that
- * has it shows nothing.
+ * The value that marks a removed row in a later layer of a set. Its expiry precedes every write, so an engine that ingests it shows no row.
  */
 public final class DeletionMark {
-    /** The first second of the clock of expiry. */
+    /** The first second of the expiry epoch. */
     public static final int EXPIRY = 1;
 
     private static final byte[] VALUE = StoredValue.of(EXPIRY, 0, "deleted".getBytes(StandardCharsets.US_ASCII));
 
     private DeletionMark() {}
 
-    /** A new copy. */
+    /** Returns a new copy of the value. */
     public static byte[] value() {
         return VALUE.clone();
     }

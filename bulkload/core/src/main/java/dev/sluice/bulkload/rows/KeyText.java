@@ -3,13 +3,13 @@ package dev.sluice.bulkload.rows;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** A stored key as a message shows it. */
+/** Formats a stored key for error messages. */
 public final class KeyText {
     private static final int BYTES_SHOWN_MAX = 64;
 
     private KeyText() {}
 
-    /** The key in hex, cut short if it is long, and its readable characters. */
+    /** Returns the key in hex, truncated if long, followed by its printable characters. */
     public static String of(byte[] key, int length) {
         int shown = Math.min(length, BYTES_SHOWN_MAX);
         StringBuilder text = new StringBuilder("key ").append(HexFormat.of().formatHex(key, 0, shown));

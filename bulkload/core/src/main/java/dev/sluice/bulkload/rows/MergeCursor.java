@@ -5,14 +5,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/** Merges sorted rows. Of rows with the same key the one of the last input stays; the others are counted. */
+/** Merges sorted cursors. For equal keys the last cursor wins, and the other rows are counted as duplicates. */
 public final class MergeCursor implements RowCursor {
     private final PriorityQueue<Input> inputs = new PriorityQueue<>();
     private byte[] key = new byte[0];
     private byte[] value = new byte[0];
     private long duplicates;
 
-    /** The cursors in the order of the input. */
+    /** Creates a merge of the cursors, which are ordered oldest first. */
     public MergeCursor(List<? extends RowCursor> cursors) throws IOException {
         for (int i = 0; i < cursors.size(); i++) {
             if (cursors.get(i).next()) {
@@ -49,7 +49,7 @@ public final class MergeCursor implements RowCursor {
         return value;
     }
 
-    /** Rows that were left out so far. */
+    /** The number of duplicates dropped so far. */
     public long duplicates() {
         return duplicates;
     }

@@ -2,9 +2,9 @@ package dev.sluice.bulkload.rows;
 
 import java.io.IOException;
 
-/** Stored rows in ascending order of their keys, no key twice. */
+/** A cursor over stored rows in strictly ascending key order. */
 public interface RowCursor {
-    /** Moves to the next row, the first at first. False behind the last. */
+    /** Moves to the next row, or to the first row on the first call. Returns false at the end. */
     boolean next() throws IOException;
 
     /** Stored key of the current row. */

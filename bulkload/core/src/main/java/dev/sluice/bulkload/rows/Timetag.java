@@ -3,25 +3,25 @@ package dev.sluice.bulkload.rows;
 import dev.sluice.common.data.StoredValue;
 import java.util.concurrent.TimeUnit;
 
-/** The time tag in a value of version 1: microseconds since 1970 above one byte of other facts, or 0. */
+/** Validates the timetag of a version 1 value: Unix time in microseconds followed by one byte of other fields, or 0. */
 public final class Timetag {
-    /** Pegasus has none that is older than its own epoch. */
+    /** No Pegasus timetag precedes Pegasus' own epoch. */
     private static final long US_MIN = TimeUnit.SECONDS.toMicros(StoredValue.EXPIRY_EPOCH_UNIX_SECONDS);
 
     private Timetag() {}
 
-    /** The latest that a value may have now. A day of grace: clocks differ, and a writer may be beyond the date line. */
+    /** The latest valid timestamp. One day of slack allows for clock skew and time zone differences. */
     public static long usMax(long nowWallMs) {
         return TimeUnit.MILLISECONDS.toMicros(nowWallMs + TimeUnit.DAYS.toMillis(1));
     }
 
-    /** False if these bytes are something else, as in a value of version 0. */
+    /** Whether the bytes are a plausible timetag, as opposed to the user data of a version 0 value. */
     public static boolean isOne(long timetag, long usMax) {
         long us = timetag >>> 8;
         return timetag == 0 || (us >= US_MIN && us <= usMax);
     }
 
-    /** What is wrong with one that is none, for a person, behind the name of the row. */
+    /** Describes an invalid timetag, phrased to follow the name of the row. */
     public static String problem(long timetag) {
         long us = timetag >>> 8;
         return "has a timetag " + (us < US_MIN ? "before 2016" : "later than today") + " (" + us

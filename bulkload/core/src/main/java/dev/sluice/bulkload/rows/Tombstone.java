@@ -28,7 +28,7 @@ public final class Tombstone {
 
     private Tombstone() {}
 
-    /** A new copy. */
+    /** Returns a new copy of the value. */
     public static byte[] value() {
         return VALUE.clone();
     }

@@ -1,4 +1,4 @@
-/** Stored rows that come one after the other, in the order of their keys. */
+/** Cursors that merge and compare sorted rows, and the special row values. Start with {@link dev.sluice.bulkload.rows.RowCursor}. */
 @NullMarked
 package dev.sluice.bulkload.rows;
 

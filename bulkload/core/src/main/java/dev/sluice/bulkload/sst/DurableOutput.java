@@ -13,13 +13,13 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * A new file that another thread brings to the disk while it is written. Left to the end, that would keep the writer waiting, and all of a
- * large file at once would hold up everybody's next fsync.
+ * An output stream that fsyncs a new file in the background while it is written. A single fsync at the end would block the writer, and
+ * flushing a large file at once would delay every other fsync on the disk.
  */
 final class DurableOutput extends OutputStream {
     static final int BYTES_PER_SYNC = 2 * 1024 * 1024;
 
-    /** A file takes one of them at most. */
+    /** Each file uses at most one thread at a time. */
     private static final Executor SYNCS = Executors.newCachedThreadPool(new LoadThreads("sst-sync-"));
 
     private final FileSystem.File file;
@@ -28,7 +28,7 @@ final class DurableOutput extends OutputStream {
     private long written;
     private long writtenAtSync;
 
-    /** @param onBytes sees all that is written */
+    /** @param onBytes receives all written bytes */
     DurableOutput(FileSystem.File file, Consumer<ByteBuffer> onBytes) {
         this.file = file;
         this.onBytes = onBytes;
@@ -51,7 +51,7 @@ final class DurableOutput extends OutputStream {
         }
     }
 
-    /** Returns once all is on the disk. */
+    /** Returns once all data is durable. */
     void finish() throws IOException {
         awaitSync();
         file.sync();
@@ -70,7 +70,7 @@ final class DurableOutput extends OutputStream {
         }
     }
 
-    /** No failure may be missed: a system tells it once, and the next fsync succeeds without those bytes. */
+    /** Every fsync failure must propagate: the OS reports it only once, and the next fsync succeeds although the data is lost. */
     private void awaitSync() throws IOException {
         try {
             sync.join();

@@ -6,18 +6,18 @@ import org.rocksdb.Status;
 import org.rocksdb.TableProperties;
 
 /**
- * What an SST file says of itself.
+ * The table properties that determine whether an SST file can be ingested.
  *
- * @param external it was made by a writer of external files, not by a database
- * @param comparator by which it is sorted
- * @param entries rows and whatever else there is
+ * @param external the file was written as an external SST file, not by a database
+ * @param comparator name of the key comparator
+ * @param entries number of entries of all types
  */
 public record SstContent(
         boolean external, String comparator, long entries, long deletes, long rangeDeletes, long mergeOperands) {
     private static final String EXTERNAL_FILE_PROPERTY = "rocksdb.external_sst_file.version";
     private static final String COMPARATOR = "leveldb.BytewiseComparator";
 
-    /** By the properties that are written in the file. */
+    /** Extracts the values from a file's table properties. */
     public static SstContent of(TableProperties properties) {
         return new SstContent(
                 properties.getUserCollectedProperties().containsKey(EXTERNAL_FILE_PROPERTY),
@@ -28,7 +28,7 @@ public record SstContent(
                 properties.getNumMergeOperands());
     }
 
-    /** All for which an engine refuses a file when it is published. */
+    /** Throws if the engine would reject the file at publish time. */
     public void requireIngestible(String name) throws SourceException {
         if (!external) {
             throw SourceException.damaged(
@@ -51,7 +51,7 @@ public record SstContent(
         }
     }
 
-    /** Who is at fault if a file cannot be read: this machine, or whoever made the file. */
+    /** Classifies a read error as a failure of this node or as a corrupt file. */
     public static SourceException fault(String name, RocksDBException e) {
         Status status = e.getStatus();
         Status.Code code = status == null ? Status.Code.Undefined : status.getCode();

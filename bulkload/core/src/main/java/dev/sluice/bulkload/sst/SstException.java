@@ -3,7 +3,7 @@ package dev.sluice.bulkload.sst;
 import dev.sluice.bulkload.fileset.SourceException;
 import java.io.IOException;
 
-/** An SST file that cannot be read row by row. */
+/** The rows of an SST file cannot be read. */
 public final class SstException extends IOException {
     private final transient SourceException fault;
     private final boolean isOfOverlap;
@@ -18,12 +18,12 @@ public final class SstException extends IOException {
         this.isOfOverlap = isOfOverlap;
     }
 
-    /** True if nothing is wrong with the files but that too many of them overlap. */
+    /** Whether the only problem is that too many files overlap. */
     public boolean isOfOverlap() {
         return isOfOverlap;
     }
 
-    /** Which file, why, and who can mend it. */
+    /** The underlying error, with the file, the reason and the remedy. */
     public SourceException fault() {
         return fault;
     }

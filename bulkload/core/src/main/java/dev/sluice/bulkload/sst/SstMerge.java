@@ -18,26 +18,25 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * The rows of several SST files as one sequence; of rows with the same key the one in the last file stays, as when an engine
- * ingests the files in that order. Where that is a {@link DeletionMark} or a {@link Tombstone} there is no row.
+ * Merges the rows of several SST files. For equal keys the last file wins, as when an engine ingests the files in that order. A key whose
+ * winning value is a {@link DeletionMark} or a {@link Tombstone} is skipped.
  *
- * <p>A file is open only from when its first row is the next to when its last one was given out, so that any number of files
- * that follow each other can be read; of files that overlap at most {@link #OPEN_MAX} at one key. Fails with {@link
- * SstException}. Owned by one thread.
+ * <p>A file is open only while the merge is within its key range. Any number of disjoint files can thus be read, but at most {@link
+ * #OPEN_MAX} may overlap at one key. Fails with {@link SstException}. Not thread-safe.
  */
 public final class SstMerge implements RowCursor, AutoCloseable {
     static {
         RocksDB.loadLibrary();
     }
 
-    /** Files that are open at the same time. */
+    /** The maximum number of simultaneously open files. */
     public static final int OPEN_MAX = 500;
 
-    /** The first keys of all files are kept together. */
+    /** Memory limit for the first keys of all files, which are held at the same time. */
     private static final long FIRST_KEY_BYTES_MAX = 64L << 20;
 
     private final Options options = new Options();
-    /** Fills no cache also because files of old writers have no identity, by which it could tell their blocks apart. */
+    /** Bypasses the block cache, partly because files from old writers lack the unique id by which it tells their blocks apart. */
     private final ReadOptions readOptions = new ReadOptions().setFillCache(false);
 
     private final List<FileRows> files = new ArrayList<>();
@@ -46,7 +45,7 @@ public final class SstMerge implements RowCursor, AutoCloseable {
     private int open;
     private long firstKeyBytes;
 
-    /** Looks at the first row of each file. */
+    /** Creates a merge, and reads the first key of each file. */
     public SstMerge(List<Path> paths) throws IOException {
         this(paths, false);
     }
@@ -86,7 +85,7 @@ public final class SstMerge implements RowCursor, AutoCloseable {
         return merged.value();
     }
 
-    /** Rows that were left out so far, because a later file has their key. */
+    /** The number of rows dropped so far because a later file has the same key. */
     public long duplicates() {
         return merged.duplicates();
     }
@@ -98,7 +97,7 @@ public final class SstMerge implements RowCursor, AutoCloseable {
         options.close();
     }
 
-    /** One file. At its first row it is open only if the value was asked for. */
+    /** A cursor over one file. At the first row, the file stays closed until the value is requested. */
     private final class FileRows implements RowCursor {
         private final Path path;
         private byte @Nullable [] firstKey;

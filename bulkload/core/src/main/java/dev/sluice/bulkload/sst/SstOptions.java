@@ -3,10 +3,10 @@ package dev.sluice.bulkload.sst;
 import java.util.Locale;
 
 /**
- * How SST files are written.
+ * Options for writing SST files.
  *
- * @param targetBytes size at which a file ends and the next begins; a file is at most a row longer
- * @param compression of the blocks
+ * @param targetBytes size at which a new file is started; a file exceeds it by at most one row
+ * @param compression block compression
  */
 public record SstOptions(long targetBytes, Compression compression) {
     public static final SstOptions DEFAULTS = new SstOptions(64L * 1024 * 1024, Compression.LZ4);
@@ -17,13 +17,13 @@ public record SstOptions(long targetBytes, Compression compression) {
         }
     }
 
-    /** Compressions that every engine reads. */
+    /** The compression types that every engine can read. */
     public enum Compression {
         NONE,
         LZ4,
         ZSTD;
 
-        /** From the word on a command line. */
+        /** Parses a command-line value. */
         public static Compression of(String word) {
             return valueOf(word.toUpperCase(Locale.ROOT));
         }

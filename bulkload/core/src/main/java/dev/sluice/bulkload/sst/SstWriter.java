@@ -17,20 +17,20 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes rows in ascending order of their keys into SST files, one after the other.
+ * Writes rows in ascending key order to a sequence of SST files.
  *
- * <p>Owned by one thread. A file that is finished is on the disk, and stays; one that is not is deleted when this is closed.
+ * <p>Not thread-safe. Finished files are durable and are kept. Closing the writer deletes an unfinished file.
  */
 public final class SstWriter implements AutoCloseable {
-    /** As in the engine that takes the files; a smaller one makes their indexes larger, which an ingest reads. */
+    /** The engine's block size. Smaller blocks would enlarge the index, which an ingest reads. */
     private static final int BLOCK_BYTES_MAX = 16 * 1024;
 
-    /** The size of a file is only known in whole blocks: small ones have so many at least, if blocks are not too small then. */
+    /** A file's size is known only in whole blocks, so small files get at least this many, subject to the minimum block size. */
     private static final int BLOCKS_OF_SMALL_FILE = 16;
 
     private static final int BLOCK_BYTES_MIN = 4 * 1024;
 
-    /** A file ends early if its index and filter take so much of the heap: long keys that begin alike could take all of it. */
+    /** A file ends early once its index and filter use this much heap. Long keys with common prefixes could otherwise exhaust it. */
     private static final long HELD_BYTES_MAX = 16 * 1024 * 1024;
 
     private final IntFunction<Path> paths;
@@ -49,12 +49,12 @@ public final class SstWriter implements AutoCloseable {
 
     private record OpenFile(Path path, DurableOutput out, TableWriter table) {}
 
-    /** The n-th file, counted from 0, is written to the path that the function gives for n. */
+    /** Creates a writer. {@code paths} maps a 0-based file number to the file's path. */
     public SstWriter(IntFunction<Path> paths, SstOptions sstOptions) {
         this(paths, sstOptions, bytes -> {});
     }
 
-    /** @param onBytes sees all bytes of one file after the other; a call of {@link #add} that ends a file begins no other */
+    /** Also passes all written bytes to {@code onBytes}, file by file. A call of {@link #add} that ends a file never starts the next. */
     public SstWriter(IntFunction<Path> paths, SstOptions sstOptions, Consumer<ByteBuffer> onBytes) {
         this.paths = paths;
         this.targetBytes = sstOptions.targetBytes();
@@ -66,7 +66,7 @@ public final class SstWriter implements AutoCloseable {
         };
     }
 
-    /** Adds a row. Its key must be greater than the one before, and stay as it is. */
+    /** Adds a row. Keys must be strictly increasing, and the caller must not modify the key afterwards. */
     public void add(byte[] storedKey, byte[] storedValue) throws IOException {
         OpenFile file = current == null ? begin(storedKey) : current;
         try {
@@ -95,12 +95,12 @@ public final class SstWriter implements AutoCloseable {
         return finished.size();
     }
 
-    /** What is in a file that is complete, counted from 0, and has that checksum. */
+    /** Returns the statistics of the finished file with the given 0-based index, with the given checksum filled in. */
     public SstFacts facts(int index, int crc32c) {
         return factsOfFinished.get(index).withCrc32c(crc32c);
     }
 
-    /** A file that is complete, counted from 0. */
+    /** Returns the path of the finished file with the given 0-based index. */
     public Path finished(int index) {
         return finished.get(index);
     }

@@ -1,6 +1,4 @@
-/**
- * Writes SST files that an engine of ours or of Pegasus ingests.
- */
+/** Writes and merges SST files that Sluice and Pegasus can ingest. Start with {@link dev.sluice.bulkload.sst.SstWriter}. */
 @NullMarked
 package dev.sluice.bulkload.sst;
 

@@ -2,13 +2,13 @@ package dev.sluice.bulkload.table;
 
 import static dev.sluice.bulkload.table.UnusualTableException.require;
 
-/** Walks the entries of one block after the other. */
+/** A reusable iterator over the entries of a block. */
 final class BlockEntries {
     private final ByteSink key = new ByteSink();
     private ByteSource entries = new ByteSource(new byte[0], 0, 0);
     private int valueOffset;
 
-    /** Stands before the first entry of that block. */
+    /** Positions the iterator before the first entry of the block. */
     void begin(ByteSource block) throws UnusualTableException {
         byte[] bytes = block.array();
         int length = block.remaining();
@@ -44,7 +44,7 @@ final class BlockEntries {
         return key;
     }
 
-    /** Has the value. */
+    /** The array that holds the current value. */
     byte[] array() {
         return entries.array();
     }

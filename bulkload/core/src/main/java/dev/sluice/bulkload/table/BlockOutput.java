@@ -5,17 +5,17 @@ import java.io.OutputStream;
 import net.jpountz.xxhash.XXHash64;
 import net.jpountz.xxhash.XXHashFactory;
 
-/** Puts blocks behind each other, each compressed if that pays, and with its checksum. */
+/** Appends blocks to a file, each with a checksum, and compressed if that saves enough space. */
 final class BlockOutput {
     private static final XXHash64 CHECKSUM = XXHashFactory.fastestInstance().hash64();
 
-    /** Still in the processor's cache when it is hashed and written. */
+    /** Small enough to stay in the CPU cache while it is hashed and written. */
     private static final int WRITE_BYTES = 128 * 1024;
 
-    /** A block that compression does not make an eighth shorter is stored as it is: it is read more quickly so. */
+    /** A block is stored uncompressed, which is faster to read, unless compression saves an eighth. */
     private static final int BYTES_PER_SAVED_BYTE = 8;
 
-    /** After so many such blocks in a row only one in {@link #BLOCKS_PER_TRY} is tried, until it pays again. */
+    /** After this many incompressible blocks in a row, only one in {@link #BLOCKS_PER_TRY} is tried until compression helps again. */
     private static final int VAIN_TRIES_MAX = 32;
 
     private static final int BLOCKS_PER_TRY = 8;
@@ -34,7 +34,7 @@ final class BlockOutput {
         return written + buffer.length();
     }
 
-    /** Returns its place as a file names it: offset and length. */
+    /** Appends a block and returns its encoded handle (offset and length). */
     byte[] add(ByteSink block, Codec codec) throws IOException {
         int from = buffer.length();
         Codec used = store(block, codec);
@@ -49,7 +49,7 @@ final class BlockOutput {
         return place;
     }
 
-    /** Writes all that is left, and these last bytes. */
+    /** Writes the buffered bytes and the footer. */
     void finish(byte[] footer) throws IOException {
         buffer.put(footer, 0, footer.length);
         writeWholePieces();
@@ -71,7 +71,7 @@ final class BlockOutput {
         return Codec.NONE;
     }
 
-    /** A system takes whole pages for less, and has none to write twice. */
+    /** Page-aligned writes are cheaper for the kernel, and no page is written twice. */
     private void writeWholePieces() throws IOException {
         int rest = buffer.length() % WRITE_BYTES;
         int whole = buffer.length() - rest;

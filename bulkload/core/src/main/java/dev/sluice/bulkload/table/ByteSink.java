@@ -2,12 +2,12 @@ package dev.sluice.bulkload.table;
 
 import java.util.Arrays;
 
-/** An array that grows as bytes and numbers are put at its end. */
+/** A growable byte buffer to which bytes and numbers are appended. */
 final class ByteSink {
     private byte[] bytes = new byte[32];
     private int length;
 
-    /** Good until more is put in. */
+    /** The backing array, valid until the next append. */
     byte[] array() {
         return bytes;
     }
@@ -16,13 +16,13 @@ final class ByteSink {
         return length;
     }
 
-    /** Drops what is behind so many bytes. */
+    /** Truncates the buffer to the given length. */
     ByteSink cut(int kept) {
         length = kept;
         return this;
     }
 
-    /** Adds so many bytes that the caller fills, and returns where they begin. */
+    /** Appends space for the caller to fill, and returns its offset. */
     int extend(int more) {
         int from = length;
         length = Math.addExact(from, more);

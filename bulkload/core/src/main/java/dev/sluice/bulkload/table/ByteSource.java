@@ -2,7 +2,7 @@ package dev.sluice.bulkload.table;
 
 import static dev.sluice.bulkload.table.UnusualTableException.require;
 
-/** A part of an array that is read from its beginning, and never beyond its end. */
+/** A bounds-checked sequential reader over a range of a byte array. */
 final class ByteSource {
     private final byte[] bytes;
     private final int end;
@@ -30,7 +30,7 @@ final class ByteSource {
         return end - position;
     }
 
-    /** Passes so many bytes, and returns where they begin. */
+    /** Skips the given number of bytes and returns the offset at which they start. */
     int skip(long count) throws UnusualTableException {
         require(count <= remaining(), "a length leads out of its block");
         int from = position;

@@ -4,7 +4,7 @@ import com.github.luben.zstd.Zstd;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 
-/** How a block is compressed. */
+/** The compression type of a block. */
 public enum Codec {
     NONE(0, "NoCompression") {
         @Override
@@ -29,10 +29,10 @@ public enum Codec {
         }
     };
 
-    /** As it stands behind a block. */
+    /** The type byte in the block trailer. */
     final int number;
 
-    /** As it stands in the properties. */
+    /** The name in the table properties. */
     final String property;
 
     Codec(int number, String property) {
@@ -40,10 +40,10 @@ public enum Codec {
         this.property = property;
     }
 
-    /** Adds the block to the target as it is stored. */
+    /** Appends the block to the target in its stored form. */
     abstract void compress(ByteSink block, ByteSink target);
 
-    /** Native where the library has a build for this machine, else in Java. */
+    /** Uses the native library if it is available for this platform, and the Java implementation otherwise. */
     static final class Lz4 {
         static final LZ4Factory FACTORY = LZ4Factory.fastestInstance();
 

@@ -3,15 +3,15 @@ package dev.sluice.bulkload.table;
 import java.util.Arrays;
 
 /**
- * A block of rows. A key leaves out the beginning that it shares with the one before, except at a restart. Behind the rows stand the places
- * of the restarts, and buckets that tell by the hash of a key at which restart to look for it.
+ * Builds a data block. Keys are prefix-compressed, except at restart points. The rows are followed by the restart offsets and a hash index
+ * that maps a key to its restart point.
  */
 final class DataBlock {
     private static final int ROWS_PER_RESTART = 16;
     private static final byte[] KEY_SUFFIX =
             new ByteSink().putFixed(TableFormat.KEY_SUFFIX, Long.BYTES).toArray();
 
-    // A bucket has the number of a restart, or one of these.
+    // A hash bucket holds a restart index or one of these markers.
     private static final int SEVERAL = 254;
     private static final int EMPTY = 255;
 
@@ -20,7 +20,7 @@ final class DataBlock {
     private int[] hashes = new int[ROWS_PER_RESTART];
     private int rows;
 
-    /** @param common how many of its first bytes the key before has too */
+    /** @param common length of the prefix shared with the previous key */
     void add(byte[] key, int common, byte[] value) {
         int shared = common;
         if (rows % ROWS_PER_RESTART == 0) {
@@ -40,12 +40,12 @@ final class DataBlock {
         }
     }
 
-    /** What it would have if it were finished now. */
+    /** The block's size if it were finished now. */
     int length() {
         return bytes.length() + restarts.length() + buckets() + Short.BYTES + Integer.BYTES;
     }
 
-    /** Good until {@link #clear}. */
+    /** The result is valid until {@link #clear}. */
     ByteSink finish() {
         int count = restarts.length() / Integer.BYTES;
         boolean hasBuckets = count < SEVERAL && length() <= TableFormat.BLOCK_WITH_BUCKETS_BYTES_MAX;

@@ -2,11 +2,11 @@ package dev.sluice.bulkload.table;
 
 import java.util.Arrays;
 
-/** A Bloom filter of all keys of a file, in the form that every RocksDB reads: the bits of a key lie in one line of 64 bytes. */
+/** Builds a Bloom filter of a file's keys, in the format that every RocksDB version reads. A key's bits share one 64-byte cache line. */
 final class FilterBlock {
     static final String NAME = "fullfilter.rocksdb.BuiltinBloomFilter";
 
-    /** With these, less than one in a hundred keys that are not there passes. */
+    /** Gives a false positive rate below 1%. */
     private static final int BITS_PER_KEY = 11;
 
     private static final int PROBES = 6;

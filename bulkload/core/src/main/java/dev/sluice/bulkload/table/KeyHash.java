@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-/** The 32-bit hash by which RocksDB looks for a key in a filter, and in the buckets of a block. */
+/** The 32-bit key hash that RocksDB uses for Bloom filters and data block hash indexes. */
 final class KeyHash {
     private static final int FACTOR = 0xc6a4a793;
 
@@ -24,7 +24,7 @@ final class KeyHash {
         if (whole == key.length) {
             return hash;
         }
-        // The last bytes count with their signs.
+        // The trailing bytes are sign-extended.
         for (int at = whole; at < key.length; at++) {
             hash += key[at] << (Byte.SIZE * (at - whole));
         }

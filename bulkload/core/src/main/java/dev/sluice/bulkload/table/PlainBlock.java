@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-/** A block in which each key stands whole: the index, the properties, the names of blocks. Keys come in ascending order. */
+/** Builds a block without prefix compression: the index, the properties or the metaindex. Keys must be added in ascending order. */
 final class PlainBlock {
     private final ByteSink bytes = new ByteSink();
     private final ByteSink restarts = new ByteSink();

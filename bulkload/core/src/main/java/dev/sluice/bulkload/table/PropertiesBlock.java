@@ -6,7 +6,7 @@ import java.security.SecureRandom;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a file says of itself. It begins with what is so in all of ours. */
+/** Builds the table properties block, starting with the properties common to all files that Sluice writes. */
 final class PropertiesBlock {
     static final String NAME = "rocksdb.properties";
 
@@ -23,7 +23,7 @@ final class PropertiesBlock {
         text("compression", codec.property);
         text("comparator", "leveldb.BytewiseComparator");
 
-        // It may be ingested, into any column family, and has nothing but rows.
+        // An external file that can be ingested into any column family and contains only puts.
         fixed("external_sst_file.version", 2, Integer.BYTES);
         fixed("external_sst_file.global_seqno", 0, Long.BYTES);
         number("column.family.id", Integer.MAX_VALUE);
@@ -31,7 +31,7 @@ final class PropertiesBlock {
         number("deleted.keys", 0).number("merge.operands", 0).number("num.range-deletions", 0);
         text("merge.operator", "nullptr");
 
-        // One index for a binary search, and one filter of whole keys.
+        // A single binary-search index and a single whole-key filter.
         fixed("block.based.table.index.type", 0, Integer.BYTES);
         number("index.key.is.user.key", 1).number("index.value.is.delta.encoded", 0);
         text("filter.policy", "bloomfilter");
@@ -39,7 +39,7 @@ final class PropertiesBlock {
         text("block.based.table.prefix.filtering", "0");
         text("prefix.extractor.name", "nullptr");
 
-        // A block cache tells the blocks of files apart by these: no two files may have the same.
+        // The block cache derives its keys from these, so the combination must be unique per file.
         text("creating.db.identity", "SST Writer");
         text("creating.session.identity", newIdentity());
         number("original.file.number", 1);

@@ -10,8 +10,8 @@ import net.jpountz.lz4.LZ4Exception;
 import org.rocksdb.TableProperties;
 
 /**
- * Walks the rows of a file that {@link TableWriter} made, block by block, without a copy of their values. It believes no length in the file,
- * takes a bounded amount of memory, and leaves checksums to RocksDB. Owned by one thread.
+ * Iterates block by block over the rows of a file written by {@link TableWriter}, without copying values. It validates every length, uses
+ * bounded memory, and leaves checksums to RocksDB. Not thread-safe.
  */
 public final class TableRows {
     private static final int READ_BYTES = 128 * 1024;
@@ -29,14 +29,14 @@ public final class TableRows {
     private long windowOffset;
     private long nextBlockOffset;
 
-    /** Stands before the first block. The file is not closed here. */
+    /** Positions the iterator before the first block. The caller closes the file. */
     public TableRows(FileSystem.File file) throws IOException, UnusualTableException {
         this.file = file;
         this.fileBytes = file.size();
         ByteSource footer = read(fileBytes - TableFormat.FOOTER_BYTES, TableFormat.FOOTER_BYTES);
         int version = footer.position() + TableFormat.FOOTER_BYTES - Long.BYTES - Integer.BYTES;
         require(ByteSource.intAt(footer.array(), version) == TableFormat.VERSION, "it has another format version");
-        // The kind of checksum, and the place of the names of blocks.
+        // Skip the checksum type and the metaindex handle.
         footer.skip(1);
         footer.varint();
         footer.varint();
@@ -45,17 +45,17 @@ public final class TableRows {
         index.begin(new ByteSource(kept.array(), 0, kept.length()));
     }
 
-    /** True if a file says that it is one of ours, and RocksDB takes its index for what this does: else they could find other rows. */
+    /** Whether the file declares Sluice's layout and RocksDB reads its index the same way. Otherwise the two could see different rows. */
     public static boolean canRead(TableProperties properties) {
         Map<String, String> texts = properties.getUserCollectedProperties();
-        // A number, of which RocksDB hands over the bytes before the first zero.
+        // A binary number. RocksDB returns only the bytes before the first zero byte.
         String indexType = texts.get("rocksdb.block.based.table.index.type");
         return TableFormat.LAYOUT.equals(texts.get(TableFormat.LAYOUT_PROPERTY))
                 && (indexType == null || indexType.isEmpty())
                 && properties.getIndexValueIsDeltaEncoded() == 0;
     }
 
-    /** Moves to before the first row of the next block. False behind the last. */
+    /** Moves before the first row of the next block. Returns false after the last block. */
     public boolean nextBlock() throws IOException, UnusualTableException {
         if (!index.hasNext()) {
             return false;
@@ -69,7 +69,7 @@ public final class TableRows {
         return true;
     }
 
-    /** Moves to the next row of the block. False behind the last. */
+    /** Moves to the next row of the block. Returns false after the last row. */
     public boolean nextRow() throws UnusualTableException {
         if (!rows.hasNext()) {
             return false;
@@ -84,7 +84,7 @@ public final class TableRows {
         return true;
     }
 
-    /** Begins with the key, until the next move. */
+    /** The array that holds the key at offset 0. Valid until the next move. */
     public byte[] keyArray() {
         return rows.key().array();
     }
@@ -93,7 +93,7 @@ public final class TableRows {
         return rows.key().length() - Long.BYTES;
     }
 
-    /** Has the value, until the next move. */
+    /** The array that holds the value. Valid until the next move. */
     public byte[] valueArray() {
         return rows.array();
     }
@@ -136,7 +136,7 @@ public final class TableRows {
         return new ByteSource(unpacked.array(), 0, unpacked.length());
     }
 
-    /** Good until the next read. */
+    /** The result is valid until the next read. */
     private ByteSource read(long offset, int length) throws IOException, UnusualTableException {
         require(offset >= 0 && offset <= fileBytes - length, "a block lies outside of it");
         if (offset < windowOffset || offset + length > windowOffset + window.length()) {

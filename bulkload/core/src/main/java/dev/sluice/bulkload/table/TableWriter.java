@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/** Makes the bytes of one SST file out of rows in ascending order of their keys. Owned by one thread. */
+/** Encodes rows in ascending key order as one SST file. Not thread-safe. */
 public final class TableWriter {
-    /** About what a row takes beside its key and value. */
+    /** Approximate per-row overhead beyond the key and value. */
     private static final int BYTES_AROUND_ROW = 16;
 
     private final BlockOutput out;
@@ -24,8 +24,8 @@ public final class TableWriter {
     private long valueBytes;
 
     /**
-     * @param out is not closed here
-     * @param blockBytes of a block before compression, about; it has more if its last row is long
+     * @param out the caller closes it
+     * @param blockBytes approximate uncompressed block size; a long last row can exceed it
      */
     public TableWriter(OutputStream out, Codec codec, int blockBytes) {
         this.out = new BlockOutput(out);
@@ -39,8 +39,8 @@ public final class TableWriter {
         if (rows > 0) {
             common = commonWithLast(key);
             if (isFullFor((long) key.length + value.length)) {
-                // Of the keys from the last one of this block to before the first of the next, the index has a short
-                // one.
+                // The index key is a short separator: at least this block's last key, and less than the next block's
+                // first.
                 endBlock(common + 1 < key.length ? Arrays.copyOf(key, common + 1) : lastKey.toArray());
             }
         }
@@ -57,12 +57,12 @@ public final class TableWriter {
         return out.position();
     }
 
-    /** What it keeps for index and filter until the end. */
+    /** The heap held for the index and filter until the file is finished. */
     public long heldBytes() {
         return index.length() + rows * Integer.BYTES;
     }
 
-    /** Writes the rest. There must be a row. */
+    /** Writes the remaining blocks and the footer. At least one row must have been added. */
     public void finish() throws IOException {
         if (rows == 0) {
             throw new IllegalStateException("a table without a row");
@@ -98,7 +98,7 @@ public final class TableWriter {
         return common;
     }
 
-    /** One that is less than half full takes any row: each block costs an entry of the index. */
+    /** A block that is at most half full accepts any row, because every block costs an index entry. */
     private boolean isFullFor(long rowBytes) {
         int length = block.length();
         return length + rowBytes + BYTES_AROUND_ROW > blockBytes && length > blockBytes / 2;

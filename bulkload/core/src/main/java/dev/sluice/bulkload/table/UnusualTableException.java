@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-/** A file is not as {@link TableRows} expects it. It may be right all the same: RocksDB tells. */
+/** A file does not have the layout that {@link TableRows} expects. It may still be valid, so the caller falls back to RocksDB. */
 public final class UnusualTableException extends Exception {
     UnusualTableException(String what) {
         super(what);

@@ -1,12 +1,9 @@
 /**
- * The bytes of an SST file: RocksDB's block-based table, format version 5, with rows only.
+ * Encodes and decodes SST files: RocksDB's block-based table, format version 5, with puts only. Start with {@link
+ * dev.sluice.bulkload.table.TableWriter}. A file consists of data blocks, filter, index, properties, metaindex and footer, in that order.
  *
- * <pre>
- * data block … | filter | index | properties | names of filter and properties | footer
- * </pre>
- *
- * <p>RocksDB's own writer takes a finished file out of the page cache, so that it has to be read from the disk to be hashed, and its reader
- * costs four native calls for a row. RocksDB is the judge of what is here: it reads every file in the tests, and opens and checks each in a load.
+ * <p>RocksDB's own writer evicts a finished file from the page cache, so hashing it requires a disk read, and its reader costs four native
+ * calls per row. RocksDB remains the reference: it reads every file in the tests, and opens and checks each file in a load.
  */
 @NullMarked
 package dev.sluice.bulkload.table;

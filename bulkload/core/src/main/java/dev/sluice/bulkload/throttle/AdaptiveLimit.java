@@ -6,40 +6,40 @@ import java.util.Deque;
 import org.HdrHistogram.Histogram;
 
 /**
- * The limit of a node's transfers, which follows the p99 of its clients' reads: halved as long as reads are slow, raised
- * slowly when they are well, and none at all where nobody reads.
+ * Adapts a node's transfer rate limit to the p99 latency of client reads. The limit is halved while reads are slow and raised gradually
+ * once they recover. A node without reads has no adaptive limit.
  *
- * <p>Slow means slow compared with the quiet p99, which is measured while nothing is transferred; before there was such a time
- * it is an option. Halving ends at a floor. What gave trouble is remembered: near that rate the limit is raised very slowly,
- * so that reads meet it seldom (one read in a hundred is what a p99 hides).
+ * <p>"Slow" is relative to the quiet p99, the baseline measured while nothing is transferred. Until it is measured, a configured value is
+ * used. Halving stops at a floor. Near the rate that last slowed reads down, the limit rises very slowly, so that few enough reads are
+ * affected to leave the p99 unchanged.
  *
- * <p>Looked at every {@link #TICK_MS}. Belongs to one thread at a time.
+ * <p>Updated every {@link #TICK_MS}. Not thread-safe.
  */
 public final class AdaptiveLimit {
-    /** It is to be looked at so often: several times within the second in which it gives way. */
+    /** The update interval, which allows several updates within the one-second reaction time. */
     public static final long TICK_MS = 200;
 
-    /** Longest read that is told apart from longer ones. */
+    /** The highest latency that the histograms can distinguish. */
     public static final long READ_MICROS_MAX = 60_000_000;
 
-    /** Significant digits of a latency: one is a sixteenth, which is enough here, and makes a look eight times cheaper than two. */
+    /** Histogram precision. One significant digit resolves 1/16, which is enough here and makes an update eight times cheaper than two. */
     public static final int READ_DIGITS = 1;
 
-    /** Reads of so long ago still count. */
+    /** The length of the sampling window. */
     static final long WINDOW_MS = 1_000;
-    /** If they are fewer than {@link #READS_MIN}, older ones count as well, up to this age. */
+    /** The window is extended up to this length while it has fewer than {@link #READS_MIN} reads. */
     static final long WINDOW_MS_MAX = 5_000;
-    /** Fewer reads have no p99 that means anything. */
+    /** The minimum sample size for a meaningful p99. */
     static final int READS_MIN = 20;
-    /** Over a network nobody notices a p99 that is longer by less than this. */
+    /** A smaller p99 increase is not noticeable over a network. */
     static final long NOTICED_MICROS = 200;
-    /** From giving way to the next raise. */
+    /** The delay between a cut of the limit and the next increase. */
     static final long HOLD_MS = 1_000;
-    /** From the last byte to the first quiet read: what was written before goes to the disk meanwhile. */
+    /** The delay between the last transfer and baseline sampling, which lets pending writes reach the disk. */
     static final long SETTLE_MS = 1_000;
-    /** After so long without trouble its rate says no more: something else may have been the reason. */
+    /** The rate that slowed reads down is ignored after this time, because the slowdown may have had another cause. */
     static final long TROUBLE_MS = 30_000;
-    /** Without transfers for so long, the limit is forgotten: the next ones are others. */
+    /** The limit is reset after this long without transfers, because the next transfers are unrelated. */
     static final long FORGET_MS = 10_000;
 
     private static final double CUT = 0.5;
@@ -55,7 +55,7 @@ public final class AdaptiveLimit {
     private long lastTransferMs;
     private long lastCutMs;
     private long lastQuietMs;
-    /** Of its own, without the settings' maximum; 0 is none. */
+    /** The adaptive limit, before the configured maximum is applied; 0 means unlimited. */
     private double limit;
     /** Reads became slow at this rate; 0 if they never did. */
     private double trouble;
@@ -64,14 +64,14 @@ public final class AdaptiveLimit {
     private int quietWindows;
     private ThrottleState state;
 
-    /** What was seen between two looks. */
+    /** The measurements between two ticks. */
     private record Interval(long endMs, long lengthMs, Histogram readMicros, long bytes) {
         double bytesPerSecond() {
             return bytes * 1000.0 / lengthMs;
         }
     }
 
-    /** Without a limit of its own. */
+    /** Starts without an adaptive limit. */
     public AdaptiveLimit(ThrottleSettings settings, long nowMs) {
         this.settings = settings;
         this.lastTickMs = nowMs;
@@ -81,12 +81,12 @@ public final class AdaptiveLimit {
         this.state = describe(Reason.NO_LIMIT, 0, 0);
     }
 
-    /** As it was at the last look, or at the last change of the settings. */
+    /** The state as of the last tick or settings change. */
     public ThrottleState state() {
         return state;
     }
 
-    /** What is wanted now; counts at once. */
+    /** Applies new settings immediately. */
     public ThrottleState set(ThrottleSettings wanted) {
         settings = wanted;
         if (!wanted.adaptive()) {
@@ -98,10 +98,10 @@ public final class AdaptiveLimit {
     }
 
     /**
-     * Looks at what happened since the last look.
+     * Updates the limit from the measurements since the last tick.
      *
-     * @param readMicros reads of clients that were answered; copied, so that the caller may use it again
-     * @param bytes that were transferred
+     * @param readMicros latencies of completed client reads; copied, so the caller may reuse the histogram
+     * @param bytes bytes transferred
      */
     public ThrottleState onTick(long nowMs, Histogram readMicros, long bytes) {
         long lengthMs = Math.max(1, nowMs - lastTickMs);
@@ -155,7 +155,7 @@ public final class AdaptiveLimit {
     private void onQuiet(long nowMs, long p99) {
         Interval oldest = window.getFirst();
         long beganMs = oldest.endMs() - oldest.lengthMs();
-        // Windows side by side, so that no read counts twice.
+        // Use non-overlapping windows, so that no read is counted twice.
         if (p99 > 0 && beganMs >= lastTransferMs + SETTLE_MS && beganMs >= lastQuietMs) {
             quietWindows = Math.min(quietWindows + 1, QUIET_WINDOWS_REMEMBERED);
             quietMicros += (p99 - quietMicros) / quietWindows;
@@ -175,7 +175,7 @@ public final class AdaptiveLimit {
         if (holds || nearlySlow) {
             return Reason.HOLDS;
         }
-        // A limit that is not in the way is not raised: it would be far too high when it is needed.
+        // Do not raise a limit that is not being reached, or it would be far too high when it is needed.
         if (fastest() > limit / 2) {
             boolean nearTrouble = p99 > 0 && limit > trouble * NEAR_TROUBLE && nowMs - lastCutMs < TROUBLE_MS;
             double perSecond = nearTrouble ? RAISE_PER_SECOND_NEAR_TROUBLE : RAISE_PER_SECOND;
@@ -188,12 +188,12 @@ public final class AdaptiveLimit {
         double used = limit == 0 ? fastest() : Math.min(limit, fastest());
         boolean atFloor = limit > 0 && limit <= settings.least();
         if (!atFloor) {
-            // Several cuts in a row belong to one trouble: what counts is the rate at which it began.
+            // Consecutive cuts belong to one slowdown, so remember the rate at which it began.
             trouble = nowMs - lastCutMs < HOLD_MS ? Math.max(trouble, used) : used;
             limit = Math.max((double) settings.least(), used * CUT);
         }
         lastCutMs = nowMs;
-        // The reads that were slow are answered for; only those behind the cut tell whether it was enough.
+        // Discard the slow reads. Only reads after the cut show whether it was enough.
         window.removeIf(each -> each.endMs() < nowMs);
         Interval last = window.removeLast();
         window.addLast(new Interval(last.endMs(), last.lengthMs(), noReads, last.bytes()));

@@ -1,13 +1,13 @@
 package dev.sluice.bulkload.throttle;
 
 /**
- * What an administrator wants of the transfer throttle of a node.
+ * The configuration of a node's transfer throttle.
  *
- * @param bytesPerSecondMax never exceeded; 0 is no limit
- * @param adaptive gives way when reads of clients become slow; if not, {@code bytesPerSecondMax} alone counts
- * @param floorBytesPerSecond giving way ends here, so that every transfer ends; {@code bytesPerSecondMax} wins if it is less
- * @param slowPercent reads are slow when their p99 is more than so many percent of the quiet one; more than 100
- * @param assumedQuietMicros what counts as the quiet p99 of a node that had no quiet time yet
+ * @param bytesPerSecondMax hard limit; 0 means unlimited
+ * @param adaptive back off when client reads become slow; if false, only {@code bytesPerSecondMax} applies
+ * @param floorBytesPerSecond lowest adaptive limit, so that every transfer finishes; {@code bytesPerSecondMax} wins if it is lower
+ * @param slowPercent reads are slow when their p99 exceeds this percentage of the baseline; greater than 100
+ * @param assumedQuietMicros the baseline p99 to assume until one has been measured
  */
 public record ThrottleSettings(
         long bytesPerSecondMax, boolean adaptive, long floorBytesPerSecond, int slowPercent, long assumedQuietMicros) {
@@ -18,12 +18,12 @@ public record ThrottleSettings(
         require(assumedQuietMicros >= 1, "assumedQuietMicros", assumedQuietMicros, "1 or more");
     }
 
-    /** The least that giving way leaves. */
+    /** The effective floor of the adaptive limit. */
     long least() {
         return bytesPerSecondMax == 0 ? floorBytesPerSecond : Math.min(floorBytesPerSecond, bytesPerSecondMax);
     }
 
-    /** The smaller one of a limit and {@code bytesPerSecondMax}; 0 is none of both. */
+    /** Returns the smaller of the limit and {@code bytesPerSecondMax}, where 0 means unlimited. */
     long atMost(long limit) {
         return limit == 0 || bytesPerSecondMax == 0
                 ? Math.max(limit, bytesPerSecondMax)

@@ -1,17 +1,16 @@
 package dev.sluice.bulkload.throttle;
 
 /**
- * How the throttle of a node stands, and why.
+ * The current limit of a node's throttle, and the measurements behind it.
  *
- * @param bytesPerSecond what may pass; 0 is no limit
- * @param reason why it is so
- * @param readP99Micros of the reads of clients in the last second or, if they are few, a little longer; 0 if there were too
- *     few to tell
- * @param reads so many those were
- * @param quietP99Micros the same without transfers
- * @param quietMeasured it was measured here; if not, it is the option's
- * @param slowP99Micros reads are slow above this
- * @param transferBytesPerSecond what passed in the last second
+ * @param bytesPerSecond the effective limit; 0 means unlimited
+ * @param reason what determines the limit
+ * @param readP99Micros p99 of client reads over the last second, or longer if there were few; 0 if there were too few
+ * @param reads number of reads in that sample
+ * @param quietP99Micros the baseline p99 without transfers
+ * @param quietMeasured true if the baseline was measured, false if it is the configured value
+ * @param slowP99Micros the p99 above which reads count as slow
+ * @param transferBytesPerSecond the transfer rate over the last second
  */
 public record ThrottleState(
         long bytesPerSecond,
@@ -22,19 +21,19 @@ public record ThrottleState(
         boolean quietMeasured,
         long slowP99Micros,
         long transferBytesPerSecond) {
-    /** Why the limit is what it is. */
+    /** What determines the limit. */
     public enum Reason {
-        /** Nothing holds transfers back. */
+        /** Transfers are not limited. */
         NO_LIMIT("no limit"),
-        /** The option's limit holds, whatever reads do. */
+        /** The configured maximum applies, regardless of read latency. */
         MAX("the limit that was set"),
-        /** It has just given way to reads, or they still suffer. */
+        /** The limit was just cut because reads are slow. */
         READS_ARE_SLOW("reads are slow"),
-        /** Reads suffer, and it has given way as far as it may. */
+        /** Reads are slow, and the limit is at its floor. */
         FLOOR("reads are slow, and this is the floor"),
-        /** It gave way, and waits whether that was enough; or reads are nearly slow. */
+        /** The limit is held, to observe the effect of a cut or because reads are nearly slow. */
         HOLDS("reads have just recovered"),
-        /** Reads are well, so transfers get more again. */
+        /** Read latency is normal, so the limit is rising. */
         RECOVERS("reads are well again");
 
         private final String words;
@@ -43,18 +42,18 @@ public record ThrottleState(
             this.words = words;
         }
 
-        /** The same for a person. */
+        /** A human-readable description. */
         public String words() {
             return words;
         }
     }
 
-    /** True if it gave way to reads, so that they are why transfers are not faster. */
+    /** Whether transfers are being throttled to protect read latency. */
     public boolean givesWay() {
         return bytesPerSecond > 0 && reason != Reason.MAX && reason != Reason.NO_LIMIT;
     }
 
-    /** What an operator wants to know when a transfer is slow; empty if nothing holds it back. */
+    /** Explains the throttling to an operator; empty if transfers are not limited. */
     public String hint() {
         if (bytesPerSecond == 0) {
             return "";

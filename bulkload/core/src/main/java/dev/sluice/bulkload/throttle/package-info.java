@@ -1,9 +1,9 @@
 /**
- * Decides how many bytes per second a node may transfer, so that the reads of its clients stay as fast as without.
+ * Computes a node's transfer rate limit so that transfers do not slow down client reads. Start with {@link
+ * dev.sluice.bulkload.throttle.AdaptiveLimit}.
  *
- * <p>Nothing here does I/O, starts a thread or reads a clock: time and what was seen since the last look are arguments. Who
- * lets the bytes pass is {@link dev.sluice.bulkload.transfer.TransferThrottle}; who turns the crank lives with the replica
- * server.
+ * <p>This package does no I/O, starts no threads and reads no clock; the replica server passes in the time and the measurements. {@link
+ * dev.sluice.bulkload.transfer.TransferThrottle} enforces the limit.
  */
 @NullMarked
 package dev.sluice.bulkload.throttle;

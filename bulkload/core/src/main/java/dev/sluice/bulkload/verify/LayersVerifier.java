@@ -14,17 +14,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Verifies that the layers of a partition say of its rows what they are: the next checkpoint takes their word for it. */
+/** Verifies that the row digests in a partition's layers match its rows. The next incremental checkpoint trusts these digests. */
 public final class LayersVerifier {
     private static final int ROWS_BETWEEN_STOP_CHECKS = 4096;
 
     private LayersVerifier() {}
 
     /**
-     * Reads all rows. Throws {@link SourceException} with the first that has another digest, or none.
+     * Reads all rows. Throws {@link SourceException} for the first row whose digest is wrong or missing.
      *
-     * @param name of the partition, for messages
-     * @param paths of {@link Manifest#allFiles}, each of which is right by itself
+     * @param name name of the partition, for error messages
+     * @param paths local paths of {@link Manifest#allFiles}, each already verified individually
      */
     public static void verify(String name, Manifest manifest, List<Path> paths, StopSignal stop)
             throws SourceException, StoppedException, IOException {

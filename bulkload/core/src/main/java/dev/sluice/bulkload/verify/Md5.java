@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
-/** The MD5 of a file as manifests have it. */
+/** Computes the MD5 of a file in the format used by manifests. */
 public final class Md5 {
     private static final int BUFFER_BYTES = 1024 * 1024;
 
@@ -23,7 +23,7 @@ public final class Md5 {
         return of(files, path, new CRC32C(), stop);
     }
 
-    /** The same, and updates another checksum with the same bytes. */
+    /** Returns the file's MD5, and updates a second checksum in the same pass. */
     public static String of(FileSystem files, Path path, Checksum beside, StopSignal stop)
             throws IOException, StoppedException {
         try (FileSystem.File in = files.openForRead(path)) {

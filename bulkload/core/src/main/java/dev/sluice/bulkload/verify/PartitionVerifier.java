@@ -17,11 +17,11 @@ import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /**
- * Verifies the files of one partition that lie on this machine. Blocks its thread; ends within a second of a stop, unless
- * it computes the block checksums of a single file, which takes less than a second for each gigabyte.
+ * Verifies the local files of one partition. Blocking. It stops within a second of a stop request, except while verifying the block
+ * checksums of a file, which takes less than a second per gigabyte.
  */
 public final class PartitionVerifier {
-    /** The first and last keys of all files are kept together if the files are loaded behind. */
+    /** Memory limit for the first and last keys of all files, which mode {@code behind} holds at the same time. */
     private static final long RANGE_BYTES_MAX = 64L << 20;
 
     private final FileSystem files;
@@ -31,15 +31,15 @@ public final class PartitionVerifier {
         this(files, Turns.ANY_TIME);
     }
 
-    /** @param turns of which it takes one for each file */
+    /** Creates a verifier that takes one CPU turn per file. */
     public PartitionVerifier(FileSystem files, Turns turns) {
         this.files = files;
         this.turns = turns;
     }
 
     /**
-     * Returns how much was looked at if everything is right. Throws {@link SourceException} with the first fault: the file,
-     * the key where there is one, and the reason; its remedy is NODE if this machine could not read its disk.
+     * Verifies the files and returns the totals. Throws {@link SourceException} for the first error, with the file, the key if there is
+     * one, and the reason. The remedy is NODE if this machine could not read its disk.
      */
     public VerifyProgress verify(VerifyRequest request, StopSignal stop, Consumer<VerifyProgress> listener)
             throws SourceException, StoppedException {
@@ -86,10 +86,9 @@ public final class PartitionVerifier {
     }
 
     /**
-     * Compares the MD5 of files that were taken for right by another checksum as they came, which is in the manifest too. Throws as {@link
-     * #verify} does.
+     * Verifies the MD5 of files that were checked only against the manifest's CRC32C during the download. Throws as {@link #verify} does.
      *
-     * @param isKnown true for a file whose MD5 was compared already
+     * @param isKnown true for a file whose MD5 has already been verified
      */
     public void verifyMd5(VerifyRequest request, Predicate<SstFile> isKnown, StopSignal stop)
             throws SourceException, StoppedException {
@@ -138,8 +137,8 @@ public final class PartitionVerifier {
     }
 
     /**
-     * Tells a wrong file from a wrong copy: it had the right MD5 when it was downloaded, so if it has another now, this
-     * node's disk is at fault.
+     * Distinguishes a corrupt source file from a corrupt local copy. The file was verified when it was downloaded, so an MD5 mismatch now
+     * is attributed to this node's disk.
      */
     private SourceException blame(SourceException fault, SstFile file, Path path, StopSignal stop)
             throws StoppedException {

@@ -9,7 +9,7 @@ import dev.sluice.common.data.StoredValue;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Looks at the rows of one file, one after the other. Keeps its buffers, so that a row costs no garbage. */
+/** Validates the rows of one file in order. Reuses its buffers, so it does not allocate per row. */
 final class RowChecker {
     private static final int FIRST_KEY_BYTES = 4 * 1024;
 
@@ -31,10 +31,10 @@ final class RowChecker {
     }
 
     /**
-     * Looks at the next row.
+     * Validates the next row.
      *
-     * @param keyArray begins with its key
-     * @param valueArray has its value at the offset, or the header of it at least
+     * @param keyArray holds the key at offset 0
+     * @param valueArray holds the value, or at least its header, at the given offset
      */
     void check(byte[] keyArray, int keyBytes, byte[] valueArray, int valueOffset, int valueBytes)
             throws SourceException {
@@ -73,7 +73,7 @@ final class RowChecker {
         if (hashKeyLength > StoredKey.HASH_KEY_BYTES_MAX || end > keyLength) {
             throw fault("is not a stored key: it announces a hash key of " + hashKeyLength + " bytes");
         }
-        // Rows of one hash key stand together and belong together.
+        // The same hash key as the previous row implies the same partition, so skip the hash.
         if (hashKeyLength > 0 && previousLength >= end && Arrays.equals(previous, 0, end, key, 0, end)) {
             return;
         }

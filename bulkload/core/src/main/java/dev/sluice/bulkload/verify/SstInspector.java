@@ -27,7 +27,7 @@ import org.rocksdb.TableProperties;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks into one SST file. */
+/** Validates the properties, block checksums and rows of one SST file. */
 final class SstInspector {
     static {
         RocksDB.loadLibrary();
@@ -49,7 +49,7 @@ final class SstInspector {
 
     private SstInspector() {}
 
-    /** What was found: the range of keys if there are any, and the rows that were looked at. */
+    /** The file's key range, if it has keys, and the number of rows checked. */
     record Result(Optional<SstKeyRange> range, long rows) {}
 
     static Result inspect(SstFile file, Path path, VerifyRequest request, StopSignal stop, LongConsumer onRows)
@@ -120,7 +120,7 @@ final class SstInspector {
         return rows.key();
     }
 
-    /** The quick way, for files of our own writer. Empty if RocksDB has to read this one. */
+    /** Fast path for files from Sluice's own writer. Returns empty if RocksDB has to read the file instead. */
     private static OptionalLong checkOwnRows(Path path, RowChecker checker, StopSignal stop, LongConsumer onRows)
             throws SourceException, StoppedException, IOException {
         try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {

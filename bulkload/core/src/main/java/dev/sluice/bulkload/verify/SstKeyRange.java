@@ -24,7 +24,7 @@ final class SstKeyRange {
         return (long) first.length + last.length;
     }
 
-    /** Refuses files of which two have keys in the same range: an engine refuses them below existing data. */
+    /** Throws if two files have overlapping key ranges, which the engine rejects when ingesting behind existing data. */
     static void requireDisjoint(List<SstKeyRange> ranges) throws SourceException {
         List<SstKeyRange> sorted = new ArrayList<>(ranges);
         sorted.sort(Comparator.comparing(range -> range.first, Arrays::compareUnsigned));

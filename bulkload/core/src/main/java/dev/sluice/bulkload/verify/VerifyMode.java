@@ -3,18 +3,18 @@ package dev.sluice.bulkload.verify;
 import java.util.Locale;
 
 /**
- * How much of a partition's files is looked at before they count as staged. Option {@code bulk_load_verify}. Their MD5 was
- * computed as they were downloaded.
+ * How thoroughly a partition's files are verified before they count as staged; the option {@code bulk_load_verify}. File checksums are
+ * compared separately, during the download.
  */
 public enum VerifyMode {
-    /** Everything: sizes, the checksum of every block, and every row. */
+    /** Verifies sizes, SST properties, all block checksums and every row. */
     FULL,
-    /** Sizes, the checksum of every block, and what the files say of themselves; no row is looked at. */
+    /** Verifies sizes, SST properties and all block checksums, but no rows. */
     CHECKSUM,
-    /** Sizes only. It keeps no promise. */
+    /** Verifies sizes only, which gives no guarantee about the content. */
     SIZE;
 
-    /** From the word in a configuration. Throws {@link IllegalArgumentException} if there is no such mode. */
+    /** Parses a configuration value. Throws {@link IllegalArgumentException} for an unknown mode. */
     public static VerifyMode of(String word) {
         for (VerifyMode mode : values()) {
             if (mode.word().equals(word)) {
@@ -24,7 +24,7 @@ public enum VerifyMode {
         throw new IllegalArgumentException("verify = " + word + ": expected full, checksum or size");
     }
 
-    /** The word in a configuration. */
+    /** The mode's name in the configuration. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

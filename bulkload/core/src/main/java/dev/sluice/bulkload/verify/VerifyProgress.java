@@ -1,10 +1,10 @@
 package dev.sluice.bulkload.verify;
 
 /**
- * How far a verification is.
+ * The progress of a verification.
  *
- * @param filesDone files that were found to be right
- * @param bytesDone bytes of those files
- * @param rows rows looked at so far
+ * @param filesDone files verified
+ * @param bytesDone total size of those files
+ * @param rows rows checked so far
  */
 public record VerifyProgress(int filesDone, long bytesDone, long rows) {}

@@ -6,15 +6,15 @@ import java.nio.file.Path;
 import java.util.function.Function;
 
 /**
- * What is to be verified.
+ * The parameters of a partition's verification.
  *
- * @param manifest what the files must be
- * @param paths where each file lies on this machine
+ * @param manifest describes the expected files
+ * @param paths maps each file to its local path
  * @param partitionIndex the partition that every key must belong to
  * @param partitionCount number of partitions of the app
- * @param mode how much is looked at
+ * @param mode how thoroughly to verify
  * @param isForBehind true if the files are to be ingested below existing data, where they must not overlap
- * @param nowWallMs today, for values that claim to be written later
+ * @param nowWallMs current wall-clock time, for rejecting timetags in the future
  */
 public record VerifyRequest(
         Manifest manifest,

@@ -1,8 +1,8 @@
 /**
- * Finds out, before anything becomes visible, whether an engine would take the files of a partition and serve them.
+ * Verifies, before anything becomes visible, that the engine can ingest a partition's files and serve them correctly.
  *
- * <p>After publish it is too late: a load only goes forward then. So all for which an engine refuses files, and all that
- * would make it serve wrong rows, is looked for here.
+ * <p>A published load cannot be aborted, so everything that would make the engine reject a file or serve wrong rows must be detected here.
+ * Start with {@link dev.sluice.bulkload.verify.PartitionVerifier}.
  */
 @NullMarked
 package dev.sluice.bulkload.verify;

@@ -85,7 +85,7 @@ public final class KeyedThreads implements AutoCloseable {
     }
 
     private synchronized @Nullable Job takeAfter(Job ended) {
-        var unused = Thread.interrupted(); // it was meant for the task that has ended
+        var unused = Thread.interrupted(); // clear an interrupt meant for the finished task
         release(ended);
         return threads.isShutdown() ? null : take();
     }

@@ -9,20 +9,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Many small requests to a store that takes its time for each. */
+/** Runs many small store requests in parallel to hide their latency. */
 public final class ParallelFiles {
     private static final int THREADS_MAX = 16;
 
     private ParallelFiles() {}
 
-    /** What is done for one partition. */
+    /** The work for one partition. */
     public interface Action {
         void run(int partition) throws IOException;
     }
 
     /**
-     * Does that for each of the partitions. After the first failure, or an interrupt, no further one is begun; the failure is
-     * thrown when nothing runs any more.
+     * Runs the action for each partition. After the first failure or an interrupt, no further action starts. The failure is thrown once all
+     * running actions have ended.
      */
     public static void forEach(Collection<Integer> partitions, Action action) throws IOException {
         if (partitions.isEmpty()) {

@@ -5,11 +5,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets only so many threads of loads compute at once, so that a processor stays free for clients. A low priority alone does not do that: who
- * is woken on a busy processor waits for milliseconds. Safe for use by any thread.
+ * Limits how many load threads do CPU-intensive work at once, to keep a core free for clients. Low priority alone is not enough: a thread
+ * woken on a busy core waits for milliseconds. Thread-safe.
  */
 public final class ProcessorTurns implements Turns {
-    /** Nobody waits longer, nor at all for turns that have lasted so long: their disk may hang, which must not stop loads on other disks. */
+    /** Maximum wait, counted from the request or the last grant if earlier. A holder's disk may hang, which must not block other loads. */
     static final long PATIENCE_MS = 1_000;
 
     private static final long NAP_MS = 50;

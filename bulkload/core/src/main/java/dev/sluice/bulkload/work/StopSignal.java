@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Asks work to stop, once and for good. Safe for use by any thread. */
+/** A one-shot cancellation signal. Thread-safe. */
 public final class StopSignal {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Map<Object, Runnable> listeners = new LinkedHashMap<>();
 
-    /** Asks for the end. Runs the listeners that are registered at this moment, in the caller's thread. */
+    /** Requests cancellation, and runs the registered listeners in the calling thread. */
     public void stop() {
         List<Runnable> toRun;
         synchronized (listeners) {
@@ -33,7 +33,7 @@ public final class StopSignal {
         }
     }
 
-    /** Waits that long, less if asked to stop meanwhile. An interrupt of the thread counts as being asked. */
+    /** Sleeps, but throws as soon as cancellation is requested. A thread interrupt counts as cancellation. */
     public void sleep(long ms) throws StoppedException {
         try {
             if (stopped.await(ms, TimeUnit.MILLISECONDS)) {
@@ -46,8 +46,8 @@ public final class StopSignal {
     }
 
     /**
-     * Runs the listener when asked to stop, at once if that has happened. It ends what cannot look at this signal, such as
-     * a read from the network, and must neither block nor throw.
+     * Runs the listener on cancellation, or immediately if already canceled. Use it to abort operations that cannot poll this signal, such
+     * as network reads. The listener must neither block nor throw.
      */
     public Registration onStop(Runnable listener) {
         synchronized (listeners) {
@@ -65,7 +65,7 @@ public final class StopSignal {
         return () -> {};
     }
 
-    /** What was registered. Closing it takes the listener back. */
+    /** A listener registration. Closing it removes the listener. */
     public interface Registration extends AutoCloseable {
         @Override
         void close();

@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.work;
 
-/** The work ended early because it was asked to. Nothing is wrong. */
+/** The work was canceled on request. This is not an error. */
 public final class StoppedException extends Exception {
     public StoppedException() {
         super("stopped on request");

@@ -1,14 +1,14 @@
 package dev.sluice.bulkload.work;
 
-/** Says when a thread of a load may compute. */
+/** Grants load threads permits ("turns") for CPU-intensive work. */
 public interface Turns {
-    /** Nobody waits. */
+    /** Grants every request immediately. */
     Turns ANY_TIME = stop -> () -> {};
 
     /** Waits for a turn. Ends with {@link StoppedException} soon after the signal. */
     Turn take(StopSignal stop) throws StoppedException;
 
-    /** To be closed once, before its thread waits for a store or an fsync. */
+    /** A permit. Close it exactly once, before the thread blocks on a store or an fsync. */
     interface Turn extends AutoCloseable {
         @Override
         void close();

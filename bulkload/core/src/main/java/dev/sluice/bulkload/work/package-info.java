@@ -1,8 +1,8 @@
 /**
- * Long work that can be asked to stop.
+ * Threads, CPU limits and cancellation for long-running work.
  *
- * <p>Downloads, verification and building look at a {@link StopSignal} often enough that they end within a second. That of
- * loads runs on {@link LoadThreads}.
+ * <p>Start with {@link StopSignal}, which downloads, verification and builds poll often enough to stop within a second. The work of loads
+ * runs on {@link LoadThreads}.
  */
 @NullMarked
 package dev.sluice.bulkload.work;

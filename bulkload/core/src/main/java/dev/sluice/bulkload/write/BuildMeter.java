@@ -5,7 +5,7 @@ import dev.sluice.bulkload.build.BuildProgress.Phase;
 import dev.sluice.bulkload.build.RowSource;
 import java.util.function.Consumer;
 
-/** Counts what a build does, from several threads, and tells a listener, one call at a time. */
+/** Tracks a build's progress from several threads, and reports it to a listener one call at a time. */
 public final class BuildMeter {
     private final Consumer<BuildProgress> listener;
     private Phase phase = Phase.READING;

@@ -12,11 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the names of a build's files begin with: when it began, and something that no other build has. So files of a build that
- * ended without a set, and without taking them back, can be told from those of one that is still at work.
+ * The prefix of a build's file names: its start time and a random id. The time distinguishes the leftovers of a crashed build from the
+ * files of a running build.
  */
 public final class BuildName {
-    /** No build takes that long. */
+    /** The assumed upper bound on a build's duration. */
     private static final Duration LONGEST_BUILD = Duration.ofDays(2);
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT);
@@ -24,7 +24,7 @@ public final class BuildName {
 
     private BuildName() {}
 
-    /** A new one for a build that begins at that time. */
+    /** Returns a new prefix for a build that starts at the given time. */
     public static String of(long nowWallMs) {
         String time = TIME.format(Instant.ofEpochMilli(nowWallMs).atOffset(ZoneOffset.UTC));
         return time + "-" + UUID.randomUUID().toString().substring(0, 8);

@@ -40,17 +40,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a file set out of rows in any order: sorts them by partition and key in memory, in runs on the disk if they are too
- * many, and writes SST files and manifests. Of rows with the same key the last one of the input stays.
+ * Builds a file set from rows in any order. It sorts them by partition and key, spilling sorted runs to disk if they exceed memory, and
+ * writes SST files and manifests. For equal keys the last input row wins.
  *
- * <p>An older set in the same place is whole until all files of the new one are in the store, and whole again if the build does not
- * succeed; nothing of the new one is left then, in the store or in the temporary directory.
+ * <p>An older set at the same location stays intact until all new files are in the store, and also if the build fails. A failed build
+ * leaves nothing behind in the store or the temporary directory.
  */
 public final class FileSetBuilder {
     private static final int ROWS_BETWEEN_REPORTS = 1024;
     private static final int BAD_ROWS_KEPT_MAX = 20;
 
-    /** What is read at random has to stay in memory that the system has to spare. The JVM may take most of the machine's. */
+    /** Input files are read at random, so they must fit in the page cache. The JVM may occupy most of the machine's memory. */
     private static final int JVM_BYTES_PER_BYTE_IN_FILES = 4;
 
     private static final byte[] HEADER_OF_USUAL_VALUES = headerOfValue(StoredValue.NEVER);
@@ -70,7 +70,7 @@ public final class FileSetBuilder {
     }
 
     /**
-     * Builds the set. The listener hears of progress from several threads, one call at a time, and must be short.
+     * Builds the set. The listener is called from several threads, one call at a time, and must return quickly.
      *
      * @throws BuildException if there are too many bad rows
      * @throws IOException if the input, the store or the temporary directory fails
@@ -81,10 +81,10 @@ public final class FileSetBuilder {
     }
 
     /**
-     * Builds the set as above, and gives away each bad row that is left out.
+     * Builds the set, and passes each skipped row to {@code badRowListener}.
      *
      * @throws BuildException if there are too many bad rows
-     * @throws IOException if the input, the store, the temporary directory or who takes the bad rows fails
+     * @throws IOException if the input, the store, the temporary directory or the bad row listener fails
      */
     public BuildResult build(
             RowSource rows, StopSignal stop, Consumer<BuildProgress> listener, BadRowListener badRowListener)
@@ -157,7 +157,7 @@ public final class FileSetBuilder {
             try {
                 return make(rows);
             } catch (InternalError e) {
-                // So Java says that a file has become shorter than what is read of it.
+                // This is how the JVM reports that a memory-mapped file was truncated.
                 buffer.requireSameFiles();
                 throw e;
             }
@@ -165,7 +165,7 @@ public final class FileSetBuilder {
 
         private BuildResult make(RowSource rows) throws BuildException, IOException, StoppedException {
             readAll(rows);
-            // Writing takes memory of its own: rows stay in memory only where both have room.
+            // Writing needs memory too, so the rows stay in memory only if both fit.
             if (!runs.isEmpty() || buffer.bytes() > plan.mergeBytesMax()) {
                 spill();
                 buffer.release();
@@ -287,7 +287,7 @@ public final class FileSetBuilder {
             return plan.runsMergedMax(threads, largestRowBytes);
         }
 
-        /** Makes the rows in memory a run on the disk. */
+        /** Writes the buffered rows to disk as a sorted run. */
         private void spill() throws IOException, StoppedException {
             if (!buffer.isEmpty()) {
                 sortBuffer();
@@ -332,7 +332,7 @@ public final class FileSetBuilder {
                     written.stream().map(PartitionWriter.Written::manifest).toList());
         }
 
-        /** Does the work of all partitions, and returns its results in their order. The first failure ends all. */
+        /** Runs the work for all partitions and returns the results in partition order. The first failure stops the rest. */
         private <T> List<T> inParallel(PartitionWork<T> work) throws IOException, StoppedException {
             StopSignal ended = new StopSignal();
             List<Future<T>> futures = new ArrayList<>();
@@ -359,7 +359,7 @@ public final class FileSetBuilder {
             return results;
         }
 
-        /** Waits also when interrupted, as the worker may not outlive the build; but it is asked to stop then. */
+        /** An interrupt asks the worker to stop, but the wait continues, because the worker must not outlive the build. */
         private <T> T await(Future<T> future) throws ExecutionException {
             boolean isInterrupted = false;
             try {

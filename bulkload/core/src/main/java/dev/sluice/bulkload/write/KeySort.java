@@ -3,36 +3,36 @@ package dev.sluice.bulkload.write;
 import java.util.BitSet;
 
 /**
- * Sorts rows by their keys. Each row gets a number out of the first bytes in which keys differ; numbers are sorted without looking at
- * keys, and rows with the same number by the bytes behind. Stable: rows with the same key stay in their order.
+ * A stable sort of rows by key. The bytes after the keys' common prefix are packed into a long and radix-sorted without touching the keys.
+ * Rows that tie are sorted recursively by the following bytes.
  */
 final class KeySort {
     private static final int INSERTION_SORT_MAX = 12;
 
-    /** Keys that begin alike again and again, as those of a path in a tree, are merged by comparing them. */
+    /** Beyond this recursion depth, as with keys that are paths in a tree, ties are resolved by a comparison-based merge sort. */
     private static final int DEPTH_MAX = 8;
 
     private final Keys keys;
     private final long[] rows;
     private final long[] scratch;
-    /** False where a row is known to have another key than the one before it. */
+    /** False where a row's key is known to differ from the previous row's. */
     private final BitSet maybeSame;
 
     private final int count;
 
-    /** The keys of rows, which are numbers of any kind. */
+    /** Provides the keys of rows, which are identified by opaque longs. */
     interface Keys {
-        /** As unsigned bytes. */
+        /** Compares two keys as unsigned bytes. */
         int compare(long one, long other);
 
-        /** How many bytes both begin with, but at most so many. */
+        /** Returns the length of the keys' common prefix, up to {@code most}. */
         int shared(long one, long other, int most);
 
-        /** Eight bytes of a key from there on, the first in front; zeros behind its end. */
+        /** Returns eight key bytes at the offset as a big-endian long, zero-padded past the key's end. */
         long word(long row, int from);
     }
 
-    /** @param rows of which the first so many are sorted, in place */
+    /** @param rows the first {@code count} entries are sorted in place */
     KeySort(Keys keys, long[] rows, int count) {
         this.keys = keys;
         this.rows = rows;
@@ -41,7 +41,7 @@ final class KeySort {
         this.count = count;
     }
 
-    /** Sorts the rows, keeps the last one of each key, and returns how many these are. */
+    /** Sorts the rows, keeps only the last row of each key, and returns the number kept. */
     int sort() {
         maybeSame.set(1, Math.max(1, count));
         sort(0, count, 0);
@@ -74,7 +74,7 @@ final class KeySort {
         }
     }
 
-    /** A number has as many bits of the key as its place in the old order leaves, which also keeps that order. */
+    /** Each sort value holds key bits in its high part and the row's position in its low part, which makes the sort stable. */
     private void sortByNumbers(int from, int to) {
         int shared = Integer.MAX_VALUE;
         for (int i = from + 1; i < to; i++) {

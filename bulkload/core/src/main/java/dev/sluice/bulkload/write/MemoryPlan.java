@@ -4,14 +4,14 @@ import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.RowBytes;
 
 /**
- * Divides the memory of a build. It reads and sorts first, and merges and writes afterwards: each phase has the whole of
- * it, except for what writing SST files takes natively.
+ * Divides a build's memory. Reading and sorting come first, and merging and writing afterwards. Each phase gets all of the memory, except
+ * for the share reserved for the SST writers.
  *
- * @param sortBytesMax rows in memory, with their index
- * @param runBufferBytes buffer of a run that is written or merged
- * @param mergeBytesMax buffers and rows of all runs that are merged at the same time
- * @param rowBytesMax largest row
- * @param sliceBytes of text that a thread reads at once
+ * @param sortBytesMax limit for buffered rows and their index
+ * @param runBufferBytes buffer size of each run being written or merged
+ * @param mergeBytesMax limit for the buffers and rows of all runs merged concurrently
+ * @param rowBytesMax maximum row size
+ * @param sliceBytes size of the input slice that one thread parses
  */
 record MemoryPlan(long sortBytesMax, int runBufferBytes, long mergeBytesMax, int rowBytesMax, int sliceBytes) {
     private static final int RUN_BUFFER_BYTES_MAX = 128 * 1024;
@@ -22,10 +22,10 @@ record MemoryPlan(long sortBytesMax, int runBufferBytes, long mergeBytesMax, int
     private static final int SLICE_BYTES_MAX = 512 * 1024;
     private static final int SLICE_BYTES_MIN = 4 * 1024;
 
-    /** All slices on their way, with their rows, take an eighth of the memory at most. */
+    /** Keeps the slices in flight, with their parsed rows, within an eighth of the memory. */
     private static final int SLICES_IN_MEMORY = 128;
 
-    /** Native memory of an SST file on its way: filter, index and blocks, for each byte of the file. */
+    /** The ratio of an SST file's size to the memory its writer needs for filter, index and blocks. */
     private static final long BYTES_PER_NATIVE_BYTE = 4;
 
     static MemoryPlan of(BuildOptions options) {
@@ -39,7 +39,7 @@ record MemoryPlan(long sortBytesMax, int runBufferBytes, long mergeBytesMax, int
                 total - 2L * runBuffer, runBuffer, mergeBytes, (int) Math.min(ROW_BYTES_MAX, total / 16), slice);
     }
 
-    /** Runs that can be merged at once by each of so many threads, if the largest row has that many bytes. */
+    /** Returns how many runs each thread can merge at once, given the size of the largest row. */
     int runsMergedMax(int threads, int largestRowBytes) {
         long perRun = runBufferBytes + 2L * largestRowBytes;
         return (int) Math.max(2, Math.min(RUNS_MERGED_MAX, mergeBytesMax / (threads * perRun)));

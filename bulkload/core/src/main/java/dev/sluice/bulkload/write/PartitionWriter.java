@@ -29,7 +29,7 @@ public final class PartitionWriter {
     private final Path directory;
     private final BuildMeter meter;
 
-    /** The build's name is part of the files' names, so that those of two builds differ. */
+    /** Creates a writer. The build name is part of each file name, so that the files of different builds never collide. */
     public PartitionWriter(SetWriter set, String buildName, SstOptions sst, Path directory, BuildMeter meter) {
         this.set = set;
         this.buildName = buildName;
@@ -38,7 +38,7 @@ public final class PartitionWriter {
         this.meter = meter;
     }
 
-    /** What one partition has. */
+    /** The result of writing one partition. */
     record Written(Manifest manifest, long rows, long duplicates) {}
 
     Written write(int partitionIndex, MergeCursor rows, StopSignal stop) throws IOException, StoppedException {
@@ -68,7 +68,7 @@ public final class PartitionWriter {
         return new SstFileName(buildName + "-" + String.format(Locale.ROOT, "%05d", number + 1) + ".sst");
     }
 
-    /** One partition: takes its rows in order, and hands each file to the set as soon as it is complete. */
+    /** Accepts the rows of one partition in key order, and uploads each file as soon as it is complete. */
     public final class Target implements AutoCloseable {
         private final int partitionIndex;
         private final SstWriter writer;
@@ -100,7 +100,7 @@ public final class PartitionWriter {
             return rows;
         }
 
-        /** Ends the last file, and says what there is. */
+        /** Finishes the last file and returns the partition's manifest. */
         public Manifest finish() throws IOException {
             try {
                 writer.finish();

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.write;
 
 /**
- * Sorts unsigned numbers in place, by the highest eight bits in which they differ and then by the next. Java's own sort is much more code,
- * which a short build runs slowly until it is compiled.
+ * An in-place MSD radix sort of unsigned longs, starting at the highest eight bits in which they differ. The JDK's sort is much more code,
+ * which runs slowly in a short build until it is JIT-compiled.
  */
 final class RadixSort {
     private static final int BUCKETS = 1 << Byte.SIZE;
@@ -54,7 +54,7 @@ final class RadixSort {
         return ends;
     }
 
-    /** Swaps what stands in a bucket to the first free place of its own, until the bucket has only its own. */
+    /** Swaps each misplaced element to the next free slot of its own bucket, until this bucket holds only its own elements. */
     private static void fill(long[] numbers, int shift, int[] free, int bucket, int end) {
         for (int at = free[bucket]; at < end; at = free[bucket]) {
             long number = numbers[at];

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The sorted runs of a build, in the order of the input. It keeps so few that they can all be merged at once: as soon as
- * there are many of one level they become one run of the next, so that a row is copied only a few times.
+ * The sorted runs of a build, in input order. To keep few enough for a single merge, runs of one level are merged into a run of the next
+ * level as soon as there are too many. Each row is thus copied only a few times.
  */
 final class RunSet implements AutoCloseable {
     private static final int ROWS_BETWEEN_STOP_CHECKS = 1024;
@@ -33,7 +33,7 @@ final class RunSet implements AutoCloseable {
         return runs.isEmpty();
     }
 
-    /** Rows that merging has left out. */
+    /** The number of duplicates dropped by merges. */
     long duplicates() {
         return duplicates;
     }
@@ -50,22 +50,22 @@ final class RunSet implements AutoCloseable {
         }
     }
 
-    /** True if {@link #mergeLevels} has something to do, which takes memory. */
+    /** Whether {@link #mergeLevels}, which needs memory, has work to do. */
     boolean hasManyOfOneLevel(int runsMax) {
         return newestOfOneLevel() >= runsMax;
     }
 
-    /** Merges runs of one level as long as there are so many of them at the end of the list. */
+    /** Merges the newest runs while at least {@code runsMax} of them have the same level. */
     void mergeLevels(int runsMax, StopSignal stop) throws IOException, StoppedException {
         while (hasManyOfOneLevel(runsMax)) {
             merge(runs.size() - newestOfOneLevel(), runs.get(runs.size() - 1).level() + 1, stop);
         }
     }
 
-    /** Merges runs until there are at most so many. */
+    /** Merges runs until at most {@code runsMax} remain. */
     void mergeTo(int runsMax, StopSignal stop) throws IOException, StoppedException {
         while (runs.size() > runsMax) {
-            // The newest are the smallest. As few as needed, but never more than can be open at once.
+            // Merge the newest runs, which are the smallest: as few as needed, and no more than can be open at once.
             int merged = Math.min(runsMax, runs.size() - runsMax + 1);
             int from = runs.size() - merged;
             merge(from, runs.get(from).level() + 1, stop);

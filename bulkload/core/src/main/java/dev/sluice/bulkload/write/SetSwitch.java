@@ -27,11 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes files that are in a store a set, in the place of the set that is there, if there is one.
+ * Commits files that are already in a store as a file set, atomically replacing any set at that location.
  *
- * <p>The description is what counts, and it is replaced in one step: before it readers find the older set whole, after it the new
- * one. The new manifests lie beside the older ones until then, under names with their digests, and take their places after it.
- * A description that is written while older manifests may be in their places says so, for readers that know no digests.
+ * <p>Writing the description is the commit point: readers see the complete old set before it, and the complete new set after it. Until then
+ * the new manifests are stored under their digests, and afterwards they move to the regular paths. While old manifests may still occupy
+ * those paths, the description is marked so that readers that ignore digests reject it.
  */
 public final class SetSwitch {
     private static final Logger LOG = LoggerFactory.getLogger(SetSwitch.class);
@@ -42,15 +42,15 @@ public final class SetSwitch {
     private final Patience patience;
     private final boolean hasSidecars;
     private final SmallFiles files;
-    /** Without their sidecars, which are listed as well. */
+    /** Deletes files without their sidecars, because a listing returns the sidecars separately. */
     private final SmallFiles listed;
 
     private final long nowWallMs;
     private boolean mayBeDone;
 
     /**
-     * @param hasSidecars true to write {@code .<name>.meta} files, which Pegasus wants in a local directory
-     * @param nowWallMs tells files of builds that have ended
+     * @param hasSidecars true to write {@code .<name>.meta} files, which Pegasus requires in a local directory
+     * @param nowWallMs used to recognize the leftovers of crashed builds
      */
     public SetSwitch(
             BlockStore store, FileSetLocation location, boolean hasSidecars, Patience patience, long nowWallMs) {
@@ -65,21 +65,21 @@ public final class SetSwitch {
     }
 
     /**
-     * What was there.
+     * The set being replaced.
      *
-     * @param isKnown false if the store does not let it be read: there may be a set or none
-     * @param names of its files by partition, as far as they can be read
+     * @param isKnown false if it could not be read, so that it may or may not exist
+     * @param names its file names by partition, as far as they could be read
      */
     private record Older(boolean isKnown, Optional<BulkLoadInfo> info, Map<Integer, Set<String>> names) {
         static final Older UNKNOWN = new Older(false, Optional.empty(), Map.of());
     }
 
-    /** True if the new set is there, or may be: then its files must stay, even if {@link #perform} has failed. */
+    /** Whether the new set is or may be committed. If so, its files must be kept even though {@link #perform} failed. */
     public boolean mayBeDone() {
         return mayBeDone;
     }
 
-    /** What failed before {@link #perform}, with which set is there therefore. */
+    /** Wraps a failure that occurred before {@link #perform} in a message that says which set is in the store. */
     IOException beforeSwitch(IOException failure) {
         Older older;
         try {
@@ -92,10 +92,10 @@ public final class SetSwitch {
     }
 
     /**
-     * Does it, and deletes the files of the older set. If it fails the older set is there, or the message says that the new one
-     * is, or that it is not known.
+     * Commits the new set and deletes the files of the old set. After a failure the old set is intact, unless the message says that the new
+     * set was committed or that the outcome is unknown.
      *
-     * @param info with the digests of the manifests
+     * @param info the description, with the manifest digests
      */
     public void perform(BulkLoadInfo info, List<Manifest> manifests) throws IOException {
         List<Integer> partitions = IntStream.range(0, manifests.size()).boxed().toList();
@@ -115,7 +115,7 @@ public final class SetSwitch {
                 isSent = true;
                 files.put(location.infoPath(), info.toJsonInSwitch());
             } else {
-                // What is there may be no description.
+                // An invalid description may be in the way.
                 files.delete(location.infoPath());
                 putInPlace(manifests, partitions);
                 isSent = true;
@@ -127,7 +127,8 @@ public final class SetSwitch {
         mayBeDone = true;
         try {
             if (replaces) {
-                // The files before the manifest that names them: whoever ends in between, the next build finds them.
+                // Delete the files before replacing the manifest that lists them, so the next build finds them after a
+                // crash.
                 deleteFiles(older);
                 putInPlace(manifests, partitions);
                 if (older.isKnown) {
@@ -161,9 +162,9 @@ public final class SetSwitch {
     }
 
     /**
-     * Returns if the description is the new one in spite of the failure: the answer to the last put may have been lost.
+     * Returns normally if the new description was stored despite the failure, because only the response was lost.
      *
-     * @param isSent false if the store was not given the description yet
+     * @param isSent false if the description has not been sent to the store yet
      */
     private void requireDone(BulkLoadInfo info, Older older, boolean isSent, IOException failure) throws IOException {
         Optional<BulkLoadInfo> found;
@@ -197,7 +198,7 @@ public final class SetSwitch {
                 failure);
     }
 
-    /** As far as it can be told of a store that does not answer. */
+    /** Describes which set is in the store, as far as that is known after a store failure. */
     private static String whatIsThere(Older older, boolean isSent) {
         if (isSent) {
             return "it is not known whether the new set is there or the older one (sluice fileset describe tells)";
@@ -224,8 +225,8 @@ public final class SetSwitch {
     }
 
     /**
-     * A build does not begin to replace what it could not read for now. What it may never read it replaces unseen: S3 answers so
-     * also where nothing is, to who may not list.
+     * A failure to read the old set aborts the build, unless access is denied. In that case the set is replaced blindly: S3 also answers
+     * "denied" for a missing object if the user lacks the list permission.
      */
     private Older readOlder() throws IOException {
         try {
@@ -245,7 +246,7 @@ public final class SetSwitch {
         ParallelFiles.forEach(partitionsThere(), i -> {
             Stream<Optional<Manifest>> manifests = Stream.of(
                     read(source.partition(i)::readManifest),
-                    // In a switch that did not come to its end it is another one.
+                    // After an interrupted switch, this is a different manifest.
                     info.isPresent() && i < info.get().partitionCount()
                             ? read(() -> source.readManifest(info.get(), i))
                             : Optional.empty());
@@ -278,13 +279,13 @@ public final class SetSwitch {
         T read() throws SourceException;
     }
 
-    /** Empty if it is not there, or not what it should be. */
+    /** Returns empty if the file is missing or corrupt. */
     private <T> Optional<T> read(Read<T> read) throws IOException {
         return patience.call(() -> {
             try {
                 return Optional.of(read.read());
             } catch (SourceException e) {
-                // One that is missing or damaged is not there; of one that may not be read that is not known.
+                // A missing or corrupt file counts as absent. For an unreadable file, that is unknown.
                 Kind kind = e.getCause() instanceof BlockStoreException failure
                         ? failure.kind()
                         : e.remedy() == Remedy.FIX_THE_SOURCE ? Kind.NOT_FOUND : Kind.TRANSIENT;
@@ -300,7 +301,7 @@ public final class SetSwitch {
         });
     }
 
-    /** Files of the older set, manifests that lie beside others, and what builds have left that did not come to their end. */
+    /** Deletes the old set's files, the digest-named manifests and the leftovers of crashed builds. */
     private void deleteWhatIsNotNamed(Older older, BulkLoadInfo info, List<Manifest> manifests) {
         try {
             ParallelFiles.forEach(partitionsThere(), i -> {

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Brings the files of a set into a store, under names that no other build has: so an older set stays whole meanwhile. What makes
- * them a set is {@link SetSwitch}.
+ * Uploads the files of a set under names unique to this build, so that an older set stays intact meanwhile. {@link SetSwitch} commits them
+ * as a set.
  */
 public final class SetWriter {
     private final BlockStore store;
@@ -36,7 +36,7 @@ public final class SetWriter {
         this.set = new SetSwitch(store, location, hasSidecars, patience, nowWallMs);
     }
 
-    /** Brings a file into the store. The local file is gone afterwards. */
+    /** Uploads a file and deletes the local copy. */
     void put(int partitionIndex, Path localFile, SstFile file) throws IOException {
         String path = location.filePath(partitionIndex, file.name());
         written.add(path);
@@ -45,7 +45,7 @@ public final class SetWriter {
         Files.deleteIfExists(localFile);
     }
 
-    /** The same with a file that is in the store already, and stays there. */
+    /** Adds a file by copying it within the store. */
     public void copy(int partitionIndex, String from, SstFile file) throws IOException {
         String path = location.filePath(partitionIndex, file.name());
         written.add(path);
@@ -57,45 +57,45 @@ public final class SetWriter {
         }
     }
 
-    /** The same where that costs next to nothing; fails with PERMANENT if the store cannot do that. */
+    /** Adds a file by linking it within the store. Fails with PERMANENT if the store does not support links. */
     public void link(int partitionIndex, SstFileName name, String from) throws IOException {
         String path = location.filePath(partitionIndex, name);
         written.add(path);
         patience.run(() -> store.link(from, path));
     }
 
-    /** What ended the work before {@link #commit}, with which set is there therefore. */
+    /** Wraps a failure that occurred before {@link #commit} in a message that says which set is in the store. */
     IOException beforeCommit(IOException failure) {
         return set.beforeSwitch(failure);
     }
 
-    /** Brings the manifest of a partition into the store, under the name that has its digest. */
+    /** Uploads a partition's manifest under its digest name. */
     public void put(int partitionIndex, Manifest manifest) throws IOException {
         String path = location.manifestPath(partitionIndex, manifest.digest());
         if (!manifest.files().isEmpty()) {
-            // That of a partition without rows is the same for all who write it.
+            // An empty manifest has the same name for all writers, so only other manifests are rolled back.
             written.add(path);
         }
         files.put(path, manifest.toJson());
     }
 
     /**
-     * Makes the files that were put a set, in place of the one that was there.
+     * Commits the uploaded files as a set, replacing any older set.
      *
-     * @param info with the digests of the manifests
+     * @param info the description, with the manifest digests
      */
     public void commit(BulkLoadInfo info, List<Manifest> manifests) throws IOException {
         set.perform(info, manifests);
     }
 
-    /** Takes back what was written, unless a description may be there that names it. */
+    /** Deletes the uploaded files, unless a description that references them may have been committed. */
     public void giveUp() {
         if (!set.mayBeDone()) {
             written.forEach(files::deleteQuietly);
         }
     }
 
-    /** A store that failed may have moved the file away: then there is nothing to try again with. */
+    /** A failed upload may already have moved the local file, in which case it cannot be retried. */
     private void take(Path localFile, String path) throws BlockStoreException {
         try {
             store.take(localFile, path);

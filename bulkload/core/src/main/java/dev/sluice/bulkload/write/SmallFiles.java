@@ -11,10 +11,7 @@ import java.util.HexFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Writes and deletes the small files of a set, each with the file beside it that Pegasus wants in a local directory, where one
- * is asked for.
- */
+/** Writes and deletes the metadata files of a set, and optionally the sidecar files that Pegasus requires in a local directory. */
 public final class SmallFiles {
     private static final Logger LOG = LoggerFactory.getLogger(SmallFiles.class);
     private static final String SIDECAR_SUFFIX = ".meta";
@@ -29,7 +26,7 @@ public final class SmallFiles {
         this.patience = patience;
     }
 
-    /** In the place of one that may be there; a reader sees one of the two, whole. */
+    /** Writes a file, atomically replacing any existing file. */
     public void put(String path, byte[] content) throws IOException {
         patience.run(() -> {
             try (BlockWriter writer = store.create(path)) {
@@ -39,7 +36,7 @@ public final class SmallFiles {
         });
     }
 
-    /** Fails if there is one. */
+    /** Writes a file. Fails if it already exists. */
     public void putNew(String path, byte[] content) throws IOException {
         patience.run(() -> {
             try (BlockWriter writer = store.create(path)) {
@@ -67,7 +64,7 @@ public final class SmallFiles {
         }
     }
 
-    /** For what does no harm if it stays. */
+    /** Deletes a file and only logs a failure. For files that are harmless if left behind. */
     public void deleteQuietly(String path) {
         try {
             delete(path);
@@ -76,7 +73,7 @@ public final class SmallFiles {
         }
     }
 
-    /** The name of the file that a name is for, which is that of the file itself or of its sidecar. */
+    /** Maps a sidecar's name to the name of its file. Other names are returned unchanged. */
     static String fileOf(String name) {
         return name.startsWith(".") && name.endsWith(SIDECAR_SUFFIX)
                 ? name.substring(1, name.length() - SIDECAR_SUFFIX.length())

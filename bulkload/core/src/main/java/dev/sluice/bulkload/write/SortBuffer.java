@@ -15,9 +15,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows in memory: their bytes in large blocks, and for each partition the places of its rows, which is what gets
- * sorted. Counts every byte that it allocates, and uses it again: memory that is new costs more than what is done with it. Long values
- * may stay in the files that have them.
+ * The in-memory sort buffer. Row bytes are stored in large blocks, and each partition has an array of row references, which is what gets
+ * sorted. It accounts for every allocated byte and reuses blocks, because fresh memory costs more than filling it. Long values may stay in
+ * their input files.
  */
 final class SortBuffer implements KeySort.Keys, AutoCloseable {
     private static final int LENGTHS_BYTES = RowBytes.LENGTHS_BYTES;
@@ -28,23 +28,23 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
     private static final int FIRST_PLACES = 16;
     private static final byte[] NOTHING = {};
 
-    /** A process may have a thousand files open, and there are others. */
+    /** Leaves most of a typical limit of about 1,000 file descriptors for other uses. */
     private static final int FILES_MAX = 64;
 
     private final long bytesMax;
     private final long valueBytesInFilesMax;
     private final int blockBytes;
     private final List<byte[]> blocks = new ArrayList<>();
-    /** Where the long values of the rows of each block are; null if they are in the block. */
+    /** The file that holds each block's long values; null if they are stored in the block. */
     private final List<@Nullable ValueFile> filesOfBlocks = new ArrayList<>();
 
     private final Set<ValueFile> files = new HashSet<>();
-    /** Blocks without rows. */
+    /** Empty blocks available for reuse. */
     private final Deque<byte[]> free = new ArrayDeque<>();
 
     private final long[][] places;
     private final int[] counts;
-    /** The block that takes single rows; -1 if there is none. */
+    /** Index of the block that receives individually added rows; -1 if there is none. */
     private int open = -1;
 
     private int openUsed;
@@ -56,7 +56,7 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         this(partitionCount, bytesMax, 0);
     }
 
-    /** @param valueBytesInFilesMax how much may stay in files, which are read in another order than they are written in */
+    /** @param valueBytesInFilesMax limit on the value bytes left in input files, which are later read in random order */
     SortBuffer(int partitionCount, long bytesMax, long valueBytesInFilesMax) {
         this.bytesMax = bytesMax;
         this.valueBytesInFilesMax = valueBytesInFilesMax;
@@ -65,12 +65,12 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         this.counts = new int[partitionCount];
     }
 
-    /** Adds a row, unless that would take more memory than there is; then the buffer must be emptied first. */
+    /** Adds a row. Returns false if that would exceed the memory limit; the caller must then empty the buffer. */
     boolean add(int partitionIndex, byte[] key, byte[] value) {
         return add(partitionIndex, key, NOTHING, value);
     }
 
-    /** The same with a value in two parts. */
+    /** Adds a row whose value is given as header and user data. */
     boolean add(int partitionIndex, byte[] key, byte[] valueHeader, byte[] userData) {
         int length = LENGTHS_BYTES + key.length + valueHeader.length + userData.length;
         boolean needsBlock = open < 0 || openUsed + length > blocks.get(open).length;
@@ -136,7 +136,7 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         return blocks.size() - 1;
     }
 
-    /** What so many more rows of a partition take for their places. While it grows the old array is there too; and sorting takes as much again. */
+    /** The extra memory for more row references, including the old array during growth and the scratch array for sorting. */
     private long newPlaces(int partitionIndex, int more) {
         long now = places[partitionIndex].length;
         long then = placesFor(partitionIndex, more);
@@ -163,7 +163,7 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         rows++;
     }
 
-    /** Other rows than before may need other memory. */
+    /** Drops spare blocks to make room, because new rows may need a different kind of memory. */
     private void dropFreeBlocks(long needed, int kept) {
         while (bytes + needed > bytesMax && free.size() > kept) {
             bytes -= free.removeLast().length;
@@ -174,12 +174,12 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         return rows == 0;
     }
 
-    /** Memory that is taken now. */
+    /** The memory currently allocated. */
     long bytes() {
         return bytes;
     }
 
-    /** Sorts the rows of a partition by key; of rows with the same key only the last that was added stays. Returns how many went. */
+    /** Sorts a partition's rows by key, keeping only the last row added for each key. Returns the number of duplicates dropped. */
     int sort(int partitionIndex) {
         int count = counts[partitionIndex];
         counts[partitionIndex] = new KeySort(this, places[partitionIndex], count).sort();
@@ -206,14 +206,14 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         }
     }
 
-    /** Throws if a file that has values of these rows is not what it was when they were read. */
+    /** Throws if an input file that holds values of these rows has been modified. */
     void requireSameFiles() throws IOException {
         for (ValueFile file : files) {
             file.requireSame();
         }
     }
 
-    /** Forgets all rows, and keeps the memory of their bytes for others. */
+    /** Removes all rows, and keeps the blocks for reuse. */
     void clear() throws IOException {
         for (int i = 0; i < places.length; i++) {
             bytes -= 2L * Long.BYTES * places[i].length;
@@ -235,14 +235,14 @@ final class SortBuffer implements KeySort.Keys, AutoCloseable {
         close();
     }
 
-    /** Forgets all rows and gives the memory back. */
+    /** Removes all rows and frees the memory. */
     void release() throws IOException {
         clear();
         free.clear();
         bytes = 0;
     }
 
-    /** Lets go of the files; rows whose values are there cannot be read any more. */
+    /** Releases the input files. Values stored in them can no longer be read. */
     @Override
     public void close() throws IOException {
         for (ValueFile file : files) {

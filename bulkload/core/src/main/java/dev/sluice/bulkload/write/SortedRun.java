@@ -9,17 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * A file of sorted rows, partition after partition. Of two runs the one with the higher number was read from the input
- * later. A run is given up by closing it, which deletes its file.
- */
+/** A temporary file of sorted rows, grouped by partition. Closing the run deletes the file. */
 final class SortedRun implements AutoCloseable {
     private static final int LENGTHS_BYTES = 2 * Integer.BYTES;
 
     private final Path path;
     private final FileChannel channel;
     private final int level;
-    /** Where the rows of each partition begin, and, at last, where the file ends. */
+    /** The start offset of each partition, followed by the file's length. */
     private final long[] offsets;
 
     private SortedRun(Path path, FileChannel channel, int level, long[] offsets) {
@@ -29,7 +26,7 @@ final class SortedRun implements AutoCloseable {
         this.offsets = offsets;
     }
 
-    /** How often its rows were merged before. */
+    /** The number of merges that its rows have been through. */
     int level() {
         return level;
     }
@@ -38,7 +35,7 @@ final class SortedRun implements AutoCloseable {
         return offsets[offsets.length - 1];
     }
 
-    /** A cursor with a buffer of that size over the rows of a partition. Several may be open, also in several threads. */
+    /** Opens a buffered cursor over a partition's rows. Several cursors may be open at once, in different threads. */
     RowCursor cursor(int partitionIndex, int bufferBytes) {
         return new Cursor(offsets[partitionIndex], offsets[partitionIndex + 1], bufferBytes);
     }
@@ -49,7 +46,7 @@ final class SortedRun implements AutoCloseable {
         Files.deleteIfExists(path);
     }
 
-    /** Writes a run. Closed before it is finished it leaves no file. */
+    /** Writes a run. Closing the writer before it is finished deletes the file. */
     static final class Writer implements AutoCloseable {
         private final Path path;
         private final int level;
@@ -77,12 +74,12 @@ final class SortedRun implements AutoCloseable {
             write(value, 0, value.length);
         }
 
-        /** Adds a row as it stands here: the lengths of key and value, and both. */
+        /** Adds a row that is already encoded as key length, value length, key and value. */
         void add(byte[] block, int offset, int length) throws IOException {
             write(block, offset, length);
         }
 
-        /** All rows of the next partition have been added. */
+        /** Ends the current partition. */
         void endPartition() throws IOException {
             partitions++;
             offsets[partitions] = channel.position() + buffer.position();

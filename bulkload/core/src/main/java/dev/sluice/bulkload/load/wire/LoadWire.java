@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Loads in the messages between servers. */
+/** Converts load orders and reports to and from the Thrift messages between servers. */
 public final class LoadWire {
     private static final Logger LOG = LoggerFactory.getLogger(LoadWire.class);
 
     private LoadWire() {}
 
-    /** What a member says, as it travels. */
+    /** Encodes a member's report. */
     public static MemberLoadState wire(MemberReport report) {
         MemberLoadState state = new MemberLoadState();
         state.setLoadId(report.loadId());
@@ -56,7 +56,7 @@ public final class LoadWire {
         return state;
     }
 
-    /** What a member said; {@link IllegalArgumentException} if it is in a phase that is not known here. */
+    /** Decodes a member's report. Throws {@link IllegalArgumentException} for a phase unknown to this release. */
     public static MemberReport report(MemberLoadState state) {
         if (state.getPhase() == null) {
             throw new IllegalArgumentException(
@@ -82,14 +82,14 @@ public final class LoadWire {
                 state.getIncarnation());
     }
 
-    /** How the replicas of a partition stand in that load, as it travels. */
+    /** Encodes the reports of a partition's replicas on the given load. */
     public static PartitionLoadReport report(long loadId, Map<HostPort, MemberReport> members) {
         Map<WireAddress, MemberLoadState> states = new HashMap<>();
         members.forEach((member, report) -> states.put(Wire.address(member), wire(report)));
         return new PartitionLoadReport().setLoadId(loadId).setMembers(states);
     }
 
-    /** What a primary said of its group, without members in a phase that is not known here. */
+    /** Decodes a primary's report on its group, skipping members in a phase unknown to this release. */
     public static Map<HostPort, MemberReport> reports(Map<WireAddress, MemberLoadState> members) {
         Map<HostPort, MemberReport> reports = new TreeMap<>();
         members.forEach((address, state) -> {
@@ -102,20 +102,20 @@ public final class LoadWire {
         return reports;
     }
 
-    /** False if this release does not know what the directive wants. */
+    /** Whether this release knows the directive's goal and mode. */
     public static boolean isKnown(LoadDirective directive) {
         return directive.getGoal() != null && LoadMode.findByValue(directive.getMode()) != null;
     }
 
-    /** What a member told its primary; {@link IllegalArgumentException} if it does not say who it is. */
+    /** Decodes a member's report to its primary. Throws {@link IllegalArgumentException} if the sender's address is invalid. */
     public static GroupProgress progress(LoadProgressRequest request) {
         return new GroupProgress(
                 new Ballot(request.getBallot()), Wire.hostPort(request.getMember()), report(request.getState()));
     }
 
     /**
-     * What a directive wants; null speaks of no load, so there is to be nothing. {@link IllegalArgumentException} if there is no
-     * such verifier.
+     * Decodes a directive. Null names no load, and so orders the cleanup of all loads. Throws {@link IllegalArgumentException} if the
+     * verifier's address is invalid.
      */
     public static LoadOrder order(@Nullable LoadDirective directive) {
         if (directive == null) {
@@ -136,7 +136,7 @@ public final class LoadWire {
                 !directive.isAwaitsTurn());
     }
 
-    /** An order, as it travels. */
+    /** Encodes an order. */
     public static LoadDirective directive(LoadOrder order) {
         LoadDirective directive = new LoadDirective();
         directive.setLoadId(order.loadId());
@@ -159,7 +159,7 @@ public final class LoadWire {
         return directive;
     }
 
-    /** What a primary tells {@code receiver}, as it travels. */
+    /** Encodes a primary's order for {@code receiver}. */
     public static GroupLoadRequest request(Gpid gpid, HostPort primary, GroupOrder order, HostPort receiver) {
         GroupLoadRequest request = new GroupLoadRequest();
         request.setGpid(Wire.gpid(gpid));
@@ -176,7 +176,7 @@ public final class LoadWire {
         return request;
     }
 
-    /** What a primary told {@code receiver}; {@link IllegalArgumentException} if it is no order. */
+    /** Decodes a primary's order for {@code receiver}. Throws {@link IllegalArgumentException} for an unknown goal or mode. */
     public static GroupOrder groupOrder(GroupLoadRequest request, HostPort receiver) {
         LoadDirective directive = request.getLoad();
         if (!isKnown(directive)) {
@@ -198,7 +198,7 @@ public final class LoadWire {
         return before.equals(receiver) ? RelayPlace.STORE : new RelayPlace.Behind(before);
     }
 
-    /** Speaks of no load: there is to be nothing. */
+    /** Returns a directive that names no load, and so orders the cleanup of all loads. */
     public static LoadDirective nothing() {
         return directive(LoadOrder.NOTHING);
     }

@@ -1,6 +1,4 @@
-/**
- * Loads in the messages between servers.
- */
+/** Thrift encoding of load orders and reports. See {@link dev.sluice.bulkload.load.wire.LoadWire}. */
 @NullMarked
 package dev.sluice.bulkload.load.wire;
 
