@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every block store does. */
+/** The contract tests that every block store must pass. */
 public abstract class BlockStoreContract {
     @TempDir
     protected Path scratch;
@@ -20,7 +20,7 @@ public abstract class BlockStoreContract {
     /** An empty store. */
     protected abstract BlockStore store() throws Exception;
 
-    /** Put before each path; empty unless the store wants absolute paths. */
+    /** The prefix of every path; empty unless the store requires absolute paths. */
     protected String prefix() {
         return "";
     }
@@ -138,7 +138,7 @@ public abstract class BlockStoreContract {
         assertThat(read(store, "other/place/copy", 0, 100)).isEqualTo("0123456789");
     }
 
-    /** False for a store that would have to read the file and write it again. */
+    /** Whether the store supports links. False if it would have to read and rewrite the file. */
     protected boolean links() {
         return true;
     }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** B.16: what a download makes of a store that fails now and then, whatever store it is. */
+/** B.16: tests how a download handles intermittent failures of any store type. */
 public abstract class FaultyDownloadContract {
     private static final int FILE_BYTES = 300_000;
 

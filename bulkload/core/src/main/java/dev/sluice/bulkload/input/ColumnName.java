@@ -1,12 +1,12 @@
 package dev.sluice.bulkload.input;
 
-/** Names of columns and members, as people vary them. */
+/** Lenient matching and safe display of column and JSON field names. */
 final class ColumnName {
     private static final int CHARACTERS_SHOWN_MAX = 40;
 
     private ColumnName() {}
 
-    /** True if the names differ in nothing but capitals, spaces, hyphens and underscores. */
+    /** Whether the names are equal ignoring case, spaces, hyphens and underscores. */
     static boolean isSimilar(String one, String other) {
         int i = 0;
         int j = 0;
@@ -22,7 +22,7 @@ final class ColumnName {
         }
     }
 
-    /** The name as a message has it: short, and without what a terminal would obey. */
+    /** Formats a name for an error message: truncated and without control characters. */
     static String shown(String name) {
         String shown = name.length() <= CHARACTERS_SHOWN_MAX ? name : name.substring(0, CHARACTERS_SHOWN_MAX) + "…";
         return shown.replaceAll("\\p{Cntrl}", "?");

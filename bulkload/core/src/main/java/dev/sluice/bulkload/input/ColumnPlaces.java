@@ -6,19 +6,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a table has the key, the value and the time to live: numbers of columns from 0, {@link #NONE} or {@link #WHOLE_ROW}. */
+/** The columns that hold the keys, the value and the TTL: each a 0-based index, {@link #NONE} or {@link #WHOLE_ROW}. */
 record ColumnPlaces(int hashKey, int sortKey, int value, int ttl) {
     static final int NONE = -1;
     static final int WHOLE_ROW = -2;
 
     private static final int NAMES_SHOWN_MAX = 20;
 
-    /** By the header. */
+    /** Resolves the columns against a header. */
     static ColumnPlaces named(Columns columns, List<String> names) throws IOException {
         return of(columns, names, names.size());
     }
 
-    /** By numbers, or by the order where nothing was said: hash key, value; with the sort key between; with the ttl at the end. */
+    /** Resolves the columns without a header: by number, or by default in the order hash key, [sort key,] value[, TTL]. */
     static ColumnPlaces numbered(Columns columns, int count) throws IOException {
         if (!isDefault(columns)) {
             return of(columns, List.of(), count);
@@ -75,7 +75,7 @@ record ColumnPlaces(int hashKey, int sortKey, int value, int ttl) {
                 + Count.of(count, "column") + ", " + found);
     }
 
-    /** The name as it was given, else in other letters and with other separators: {@code Hash Key} for {@code hash_key}. */
+    /** Prefers an exact match, then one that ignores case and separators: {@code Hash Key} for {@code hash_key}. */
     private static int byName(List<String> names, String column, String option) throws IOException {
         List<Integer> same = new ArrayList<>();
         List<Integer> similar = new ArrayList<>();
@@ -105,7 +105,7 @@ record ColumnPlaces(int hashKey, int sortKey, int value, int ttl) {
         return names.size() <= NAMES_SHOWN_MAX ? shown : shown + " and more";
     }
 
-    /** There is a header, but it can be read in two ways. */
+    /** The header is ambiguous. */
     static final class UnclearHeaderException extends IOException {
         private static final long serialVersionUID = 1;
 

@@ -7,9 +7,9 @@ import dev.sluice.bulkload.build.BadRowException;
 import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 
-/** Fields as PostgreSQL's {@code COPY} writes them: {@code \N} for nothing, a backslash before what would end a field, bytea in hex. */
+/** Decodes fields in the text format of PostgreSQL's {@code COPY}: {@code \N} for null, backslash escapes and hex bytea. */
 final class CopyText {
-    /** Behind it there are no rows. */
+    /** The end-of-data marker. */
     static final byte[] END = {'\\', '.'};
 
     private static final int SHOWN = 40;
@@ -23,7 +23,7 @@ final class CopyText {
         return field.length == 2 && field[0] == '\\' && field[1] == 'N';
     }
 
-    /** What the field stands for, before anything is said of bytea. */
+    /** Resolves escapes and null, but does not decode bytea. */
     static byte[] decode(byte[] field) {
         if (indexOfBackslash(field) == field.length) {
             return field;
@@ -66,7 +66,7 @@ final class CopyText {
         return out.toByteArray();
     }
 
-    /** How many digits there are from that place on, up to so many. */
+    /** Counts the consecutive digits at the offset, up to {@code most}. */
     private static int digits(byte[] field, int from, int most, int radix) {
         int count = 0;
         while (count < most && from + count < field.length && Character.digit(field[from + count], radix) >= 0) {
@@ -75,7 +75,7 @@ final class CopyText {
         return count;
     }
 
-    /** {@code \x} and pairs of hex digits are bytes, what begins otherwise is text. */
+    /** Decodes a field of {@code \x} and hex digit pairs. A field without that prefix is returned unchanged. */
     static byte[] bytea(byte[] field, long line) throws BadRowException {
         if (field.length < 2 || field[0] != '\\' || field[1] != 'x') {
             return field;

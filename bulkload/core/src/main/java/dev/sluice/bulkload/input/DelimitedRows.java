@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Rows of a table. All have as many fields as the first. What is blank, and a header that comes again, is no row. */
+/** Reads rows from delimited text. Every row must have as many fields as the first. Blank rows and repeated headers are skipped. */
 final class DelimitedRows implements BlockSource {
     private static final byte[] EMPTY = new byte[0];
 
     private static final String BLANK_BEFORE_QUOTE =
             " has a blank before its quote: say --skip-blanks, or --no-skip-blanks if both are text";
 
-    /** A quote that is open for longer is taken for text. */
+    /** A quote that stays open for more lines is treated as literal text. */
     private static final int LINES_OF_QUOTE_MAX = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(DelimitedRows.class);
@@ -39,18 +39,18 @@ final class DelimitedRows implements BlockSource {
     private byte[][] header = new byte[0][];
     private @Nullable RecordReader records;
     private @Nullable TableForm form;
-    /** Of a quote that opened the last column of an earlier row, where nobody knows whether quotes are text; 0 if there is none. */
+    /** Line of an unclosed quote in an earlier row's last column, while the quoting style is unknown; 0 if there is none. */
     private long openQuoteLine;
 
     private @Nullable TableSlices slices;
-    /** Up to there lines are read one by one. */
+    /** Lines before this offset are read individually instead of in blocks. */
     private long slowUntil;
-    /** Where the next line begins if it is not where the reader stands; -1 if it is. */
+    /** Offset of the next line if block reads have moved past the record reader; otherwise -1. */
     private long placeBehindBlocks = -1;
 
     private long linesBehindBlocks;
 
-    /** @param isSure false if the format was only taken from the file's name or content */
+    /** @param isSure false if the format was guessed from the file's name or content */
     DelimitedRows(InputBytes in, RowFormat format, boolean isSure, ReadOptions options) {
         this.isSure = isSure;
         this.in = in;
@@ -187,7 +187,7 @@ final class DelimitedRows implements BlockSource {
         return hasNext;
     }
 
-    /** Good rows would be lost where two quotes that are slips look like those of one field. */
+    /** Two stray quotes can look like one multi-line field, which would silently swallow the rows between them. */
     private void requireOneRow(RecordReader reader, TableForm known) throws IOException {
         if (options.hasQuotes().isEmpty() && reader.mayHoldRows(known.columnCount())) {
             in.requireUndamaged();
@@ -201,7 +201,7 @@ final class DelimitedRows implements BlockSource {
         return (known.columnCount() > 1 && reader.isBlank()) || (header.length > 0 && reader.hasFields(header));
     }
 
-    /** The last column of an earlier row may go on here, and that row has been given away without it. */
+    /** Fails if this line may continue the last column of an earlier row, which has already been returned without it. */
     private void requireNoOpenQuote(RecordReader reader, TableForm known) throws IOException {
         if (openQuoteLine > 0) {
             in.requireUndamaged();
@@ -224,7 +224,7 @@ final class DelimitedRows implements BlockSource {
         }
     }
 
-    /** Between quotes that a program put around a field, a tab or a line end does not end it. */
+    /** Suggests a quoting option, because the wrong column count may come from a delimiter or line break inside quotes. */
     private String adviceOnQuotes(RecordReader reader) {
         for (int i = 0; i < reader.fieldCount(); i++) {
             if (hasBlankBeforeQuote(reader, i)) {
@@ -243,7 +243,7 @@ final class DelimitedRows implements BlockSource {
         return "";
     }
 
-    /** Nobody has said it, and the first rows have none around fields. */
+    /** Whether the quoting style of a TSV input is unknown: no option sets it, and the first rows have no quoted fields. */
     private boolean isUnsureOfQuotes() {
         return format == RowFormat.TSV
                 && options.hasQuotes().isEmpty()
@@ -275,7 +275,7 @@ final class DelimitedRows implements BlockSource {
         return options.hasBytea() ? CopyText.bytea(field, line()) : field;
     }
 
-    /** Programs that put quotes around fields also put them around a field with a quote in it, so this is none of those. */
+    /** Detects a space before a quote. A writer that quotes fields would have quoted such a field, so the space is probably padding. */
     private boolean hasBlankBeforeQuote(RecordReader reader, int place) {
         if (options.skipsBlanks().isPresent() || form == null || !form.records().hasQuotes()) {
             return false;
@@ -283,7 +283,7 @@ final class DelimitedRows implements BlockSource {
         return reader.hasBlankBeforeQuote(place);
     }
 
-    /** What databases write for nothing is text in a CSV file that has it in quotes. */
+    /** Rejects an ambiguous null marker. In a CSV file, a quoted marker is accepted as text. */
     private void requireText(RecordReader reader, int place) throws BadRowException {
         if (format == RowFormat.TSV) {
             throw new BadRowException(
@@ -303,7 +303,7 @@ final class DelimitedRows implements BlockSource {
         return form == null ? ',' : (char) form.records().delimiter();
     }
 
-    /** Between tabs, programs write some things in ways that look like text. */
+    /** Rejects TSV fields that could be either quoted or literal text. */
     private void requireClear(byte[] field) throws BadRowException {
         if (field.length > 0 && field[0] == '"' && isUnsureOfQuotes()) {
             String text = new String(field, UTF_8);
@@ -345,7 +345,7 @@ final class DelimitedRows implements BlockSource {
         return found;
     }
 
-    /** A title above the header may be written as it likes. */
+    /** Title lines above the header may be malformed. */
     private static void skip(RecordReader reader) throws IOException {
         try {
             reader.next();

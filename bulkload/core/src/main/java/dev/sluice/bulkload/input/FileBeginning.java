@@ -15,18 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the beginning of a file tells of those behind it, which may be pieces of the same one.
+ * The layout detected at the start of a file, used to decide whether the following files are pieces of the same file.
  *
- * @param records what parts its records; null in JSON
- * @param names of the columns; none if it has no header
- * @param hashKey place of the hash key
- * @param isHashKeyCounted true if somebody gave the number of that column, not its name
+ * @param records the record syntax; null for JSON
+ * @param names the column names; empty without a header
+ * @param hashKey index of the hash key column
+ * @param isHashKeyCounted true if the user selected that column by number instead of by name
  */
 record FileBeginning(
         @Nullable RecordForm records, int columnCount, List<String> names, int hashKey, boolean isHashKeyCounted) {
     private static final Logger LOG = LoggerFactory.getLogger(FileBeginning.class);
 
-    /** Null for a file without any row. Throws if the file cannot be read by itself. */
+    /** Returns null for a file without rows. Throws if the file cannot be parsed on its own. */
     static @Nullable FileBeginning of(Path file, Optional<RowFormat> format, ReadOptions options) throws IOException {
         try (InputBytes text = InputBytes.open(file, options.encoding())) {
             RowFormat found = format.isPresent() ? format.get() : RowReaders.formatOfContent(text);
@@ -53,7 +53,7 @@ record FileBeginning(
         return names.get(hashKey);
     }
 
-    /** True for a line with the name of the hash key in its place, or in another one beside a second name. */
+    /** Whether the line has the hash key's name in the same column, or in another column together with a second known name. */
     boolean isHeader(String line) {
         List<String> fields = Arrays.stream(line.replace("\"", "").split(TableHead.ANY_DELIMITER, -1))
                 .map(String::strip)
@@ -68,12 +68,12 @@ record FileBeginning(
                         > 1;
     }
 
-    /** True if a file that begins with this line begins with a row. */
+    /** Whether a file whose first line is this line starts at a row boundary. */
     boolean beginsRow(String line) {
         return records == null ? line.strip().matches("[\\[{].*") : isRow(line, records);
     }
 
-    /** True if a file that ends with this line ends with a row. */
+    /** Whether a file whose last line is this line ends at a row boundary. */
     boolean endsRow(String line) {
         return records == null ? line.strip().matches(".*[}\\]]") : isRow(line, records);
     }

@@ -22,16 +22,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tukaani.xz.MemoryLimitException;
 
-/** The text of an input, unpacked and in UTF-8, one byte at a time, with a way to put some back. */
+/** A byte-wise reader with pushback over an input that is decompressed and converted to UTF-8. */
 final class InputBytes implements AutoCloseable {
     static final int BUFFER_BYTES = 256 * 1024;
 
     private static final byte[] MARK = "\ufeff".getBytes(UTF_8);
 
-    /** What was packed already is packed again by some servers and scripts. Each time takes memory to unpack. */
+    /** Maximum compression layers. Some servers and scripts compress files twice, and each layer needs decompression memory. */
     private static final int LAYERS_MAX = 2;
 
-    /** A second or two of unpacking. */
+    /** About one or two seconds of decompression. */
     private static final long CHECKED_AHEAD_BYTES_MAX = 512L * 1024 * 1024;
 
     private final @Nullable Opener<Text> again;
@@ -53,18 +53,18 @@ final class InputBytes implements AutoCloseable {
         this.bytesTotal = bytesTotal;
     }
 
-    /** Opens something from its beginning, as often as it is asked to. */
+    /** Opens a source from its start, any number of times. */
     interface Opener<T> {
         T open() throws IOException;
     }
 
     static InputBytes open(Path file, Optional<Charset> encoding) throws IOException {
-        // Of this stream it is certain that it skips without reading.
+        // FileInputStream is guaranteed to skip without reading.
         Opener<InputStream> raw = () -> new FileInputStream(file.toFile());
         return open(raw, file, file.toString(), Files.size(file), encoding);
     }
 
-    /** Does the same as the next method for what can be opened again. */
+    /** Opens an input that can be reopened. The parameters are those of the overload for a stream. */
     static InputBytes open(Opener<InputStream> raw, String name, long bytesTotal, Optional<Charset> encoding)
             throws IOException {
         return open(raw, null, name, bytesTotal, encoding);
@@ -78,9 +78,9 @@ final class InputBytes implements AutoCloseable {
     }
 
     /**
-     * @param name for messages
-     * @param bytesTotal 0 if it is not known
-     * @param encoding of what has no byte order mark; if empty it is UTF-8, or UTF-16 where that is plain to see
+     * @param name used in error messages
+     * @param bytesTotal 0 if unknown
+     * @param encoding used if there is no byte order mark; if empty, UTF-8 unless the input is evidently UTF-16
      */
     static InputBytes open(InputStream raw, String name, long bytesTotal, Optional<Charset> encoding)
             throws IOException {
@@ -88,12 +88,12 @@ final class InputBytes implements AutoCloseable {
     }
 
     /**
-     * An input that is open.
+     * An open input.
      *
-     * @param counted the input as it stands
-     * @param in its text in UTF-8
-     * @param encoding what the text was in before
-     * @param markBytes in front of the text
+     * @param counted the raw input
+     * @param in the text in UTF-8
+     * @param encoding the original encoding
+     * @param markBytes length of the byte order mark before the text
      */
     private record Text(CountingStream counted, InputStream in, Charset encoding, boolean isPacked, int markBytes) {}
 
@@ -131,7 +131,7 @@ final class InputBytes implements AutoCloseable {
         }
     }
 
-    /** Bytes that are there already, as UTF-8. */
+    /** Wraps UTF-8 text that is already in memory. */
     static InputBytes of(byte[] text) throws IOException {
         Opener<Text> opener = () -> {
             CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
@@ -140,7 +140,7 @@ final class InputBytes implements AutoCloseable {
         return new InputBytes(opener, null, opener.open(), "", text.length);
     }
 
-    /** The beginning of the text, which stays to be read: so many bytes, or all if there are less. */
+    /** Returns the next bytes without consuming them: at least the given number, unless the input is shorter. */
     byte[] head(int bytes) throws IOException {
         byte[] whole = Arrays.copyOfRange(buffer, position, position + Math.max(buffer.length, bytes));
         limit -= position;
@@ -154,7 +154,7 @@ final class InputBytes implements AutoCloseable {
         return Arrays.copyOf(buffer, limit);
     }
 
-    /** Throws if what was read on that line is no text. */
+    /** Throws if the bytes read on the given line are not valid in the input's encoding. */
     void requireText(byte[] bytes, int length, long line) throws BadRowException {
         int first = WordSearch.indexOfNonAscii(bytes, 0, length);
         if (first < length) {
@@ -177,7 +177,7 @@ final class InputBytes implements AutoCloseable {
                 : "has what is no text in " + encoding() + ", the encoding of the input";
     }
 
-    /** What the text was in before it was made UTF-8. */
+    /** The input's original encoding. */
     Charset encoding() {
         return text.encoding();
     }
@@ -194,7 +194,7 @@ final class InputBytes implements AutoCloseable {
         return buffer[position++] & 0xff;
     }
 
-    /** The next byte without taking it, or -1 at the end. */
+    /** The next byte without consuming it, or -1 at the end. */
     int peek() throws IOException {
         if (position == limit && !fill()) {
             return -1;
@@ -202,18 +202,18 @@ final class InputBytes implements AutoCloseable {
         return buffer[position] & 0xff;
     }
 
-    /** How many bytes can be read at once that are none of the two; perhaps there are more behind them. */
+    /** Returns the number of buffered bytes before either of the two bytes, or before the end of the buffer. */
     int lengthUpTo(byte one, byte other) {
         return WordSearch.indexOfEither(one, other, buffer, position, limit) - position;
     }
 
-    /** Reads so many of those bytes. */
+    /** Consumes buffered bytes, at most as many as {@link #lengthUpTo} returned. */
     void read(byte[] target, int offset, int length) {
         System.arraycopy(buffer, position, target, offset, length);
         position += length;
     }
 
-    /** Skips byte order marks: where files were put one behind the other, each may have begun with one. */
+    /** Skips byte order marks. In concatenated files, each part may start with one. */
     void skipMarks() throws IOException {
         while (peek() == (MARK[0] & 0xff)) {
             byte[] first = new byte[MARK.length];
@@ -244,12 +244,12 @@ final class InputBytes implements AutoCloseable {
         System.arraycopy(bytes, from, buffer, position, length);
     }
 
-    /** Where the next byte stands in the text, from 0. */
+    /** The offset of the next byte in the decoded text. */
     long place() {
         return textBytesRead - (limit - position);
     }
 
-    /** The file that has the text as it is read here, behind {@link #markBytes}. */
+    /** The input file, if it holds the text verbatim after {@link #markBytes}: uncompressed and in UTF-8. */
     Optional<Path> textFile() {
         return text.isPacked() || !text.encoding().equals(UTF_8) ? Optional.empty() : Optional.ofNullable(file);
     }
@@ -262,7 +262,7 @@ final class InputBytes implements AutoCloseable {
         return again != null;
     }
 
-    /** Reads on from another place of the text, if it is readable again. What is before it is only read again if it is packed, or in another encoding. */
+    /** Seeks in a reopenable input. The skipped part is read again only if it is compressed or in another encoding. */
     void moveTo(long place) throws IOException {
         if (again == null) {
             throw new IllegalStateException(name + " cannot be read twice");
@@ -280,8 +280,8 @@ final class InputBytes implements AutoCloseable {
     }
 
     /**
-     * Throws if the input is damaged, as far as that can be told soon. What is packed has checksums behind the text, so that nonsense is
-     * read before it is known as such. Nothing can be read afterwards.
+     * Throws if a bounded read-ahead finds the input corrupt. In compressed inputs the checksums follow the data, so garbage is read before
+     * it is detected. The input cannot be read afterwards.
      */
     void requireUndamaged() throws IOException {
         if (damage != null) {
@@ -289,7 +289,7 @@ final class InputBytes implements AutoCloseable {
         }
         long end = textBytesRead + CHECKED_AHEAD_BYTES_MAX;
         while (text.isPacked() && textBytesRead < end && fill()) {
-            // Only the end matters.
+            // Read only to reach the checksum at the end.
         }
     }
 

@@ -22,14 +22,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of several files and directories, one after the other; {@code -} is the standard input. Hidden files and those that begin with
- * an underscore are no input. Files whose names tell no format may be pieces of one file, as {@code split} cuts them.
+ * Reads the rows of several files and directories in sequence; {@code -} is standard input. Hidden files and files that begin with an
+ * underscore are skipped. Files without a format extension may be pieces of one file, as produced by {@code split}.
  */
 final class InputFiles implements BlockSource {
     /**
-     * What is read at once.
+     * One logical input: a file, or the pieces of a split file.
      *
-     * @param given what somebody named: itself, or the directory that has it
+     * @param given the path that the user named: the file itself or its directory
      */
     private record Input(Path given, List<Path> pieces) {
         String name() {
@@ -51,11 +51,11 @@ final class InputFiles implements BlockSource {
     private @Nullable RowSource current;
 
     /**
-     * Looks for all files, and into those that may be pieces of another one.
+     * Lists all files, and inspects those that may be pieces of a split file.
      *
-     * @param format of all files; if empty their names tell
-     * @param mayBeEmpty false if a file or directory without rows is a fault
-     * @param output what is written meanwhile, and so no input where a directory has it
+     * @param format format of all files; if empty, each file's name decides
+     * @param mayBeEmpty false if a file or directory without rows is an error
+     * @param output a file that is being written, which is skipped if an input directory contains it
      */
     InputFiles(
             List<Path> files,
@@ -90,7 +90,7 @@ final class InputFiles implements BlockSource {
                 total += piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
             }
         }
-        // Where one is not known the sum is not.
+        // The size of standard input is unknown, and therefore so is the total.
         this.bytesTotal = files.contains(RowReaders.STANDARD_INPUT) ? 0 : total;
     }
 
@@ -181,7 +181,7 @@ final class InputFiles implements BlockSource {
                 && !format.equals(Optional.of(RowFormat.PARQUET));
     }
 
-    /** Adds files that were named one by one, and empties the list. */
+    /** Adds individually named files, and clears the list. */
     private void addAll(List<Path> named) throws IOException {
         for (List<Path> pieces : new PieceFinder(format, options, true).group(named)) {
             inputs.add(new Input(pieces.get(0), pieces));
@@ -252,7 +252,7 @@ final class InputFiles implements BlockSource {
                 : RowReaders.openAsGuessed(RowReaders.formatOfContent(text), text, options);
     }
 
-    /** Files one behind the other, of which one is open at a time. */
+    /** Concatenates files, with one open at a time. */
     private static final class Pieces extends InputStream {
         private final Iterator<Path> files;
         private InputStream open = InputStream.nullInputStream();

@@ -1,13 +1,13 @@
 package dev.sluice.bulkload.input;
 
-/** Tells from its beginning whether each line of a JSON text is a value of its own. What a value holds is not looked at. */
+/** Detects from the start of a JSON input whether it has one value per line. It does not parse the values. */
 final class JsonLayout {
     private final byte[] head;
-    /** Objects and arrays that are open, by how they began. */
+    /** A stack of the opening brackets of unclosed objects and arrays. */
     private final StringBuilder open = new StringBuilder();
 
     private int at;
-    /** The last character of the first line that is neither a blank nor inside of a text. */
+    /** The last character of the first line that is neither whitespace nor inside a string. */
     private int last;
 
     private JsonLayout(byte[] head) {
@@ -15,8 +15,8 @@ final class JsonLayout {
     }
 
     /**
-     * False if the first value is an array, goes on behind its line, or has another one behind it there. A line that is broken, or
-     * longer than the beginning that is known, counts as a value.
+     * Returns false if the first value is an array, spans several lines, or shares its line with another value. A line that is malformed or
+     * longer than the sample counts as one value.
      */
     static boolean hasLines(byte[] head) {
         return new JsonLayout(head).hasLines();
@@ -48,7 +48,7 @@ final class JsonLayout {
         return !goesOn(next());
     }
 
-    /** The next character that is no blank, or -1; {@code at} is its place. */
+    /** Advances {@code at} to the next non-whitespace character and returns it, or -1 at the end. */
     private int next() {
         while (at < head.length && (isBlank(head[at]) || isLineEnd(head[at]))) {
             at++;
@@ -56,7 +56,7 @@ final class JsonLayout {
         return at < head.length ? head[at] : -1;
     }
 
-    /** False if the text has no end on its line. */
+    /** Skips a string. Returns false if it does not end on its line. */
     private boolean skipText() {
         for (at++; at < head.length && !isLineEnd(head[at]); at++) {
             if (head[at] == '"') {
@@ -76,7 +76,7 @@ final class JsonLayout {
         return at >= head.length || isLineEnd(head[at]);
     }
 
-    /** Whether the value of the first line may go on with that character, the first on another line. */
+    /** Whether the first character of the next line can continue the first line's value. */
     private boolean goesOn(int next) {
         boolean isInObject = open.charAt(open.length() - 1) == '{';
         return switch (last) {

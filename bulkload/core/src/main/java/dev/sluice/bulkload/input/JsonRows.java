@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of JSON objects. Texts are taken as they are, everything else as its JSON. Where each line is an object a broken one costs only
- * itself; in an array, or with objects over several lines, nobody can tell where the next one begins, and reading ends.
+ * Reads rows from JSON objects. Strings are used as they are, and other values as their JSON text. With one object per line, a malformed
+ * object is one bad row. In an array or with multi-line objects, the parser cannot resynchronize and reading fails.
  */
 final class JsonRows implements RowSource {
     private static final byte[] EMPTY = new byte[0];
@@ -36,7 +36,7 @@ final class JsonRows implements RowSource {
             .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
             .build();
 
-    /** What the library says to programmers: which of its features take such a text. */
+    /** Matches Jackson's advice on which parser feature to enable, which is useless to operators. */
     private static final Pattern LIBRARY_ADVICE = Pattern.compile(
             "(: (enable|not allowed as per)| \\((not recognized|start marker|bound as|consider enabling)) .*",
             Pattern.DOTALL);
@@ -151,7 +151,7 @@ final class JsonRows implements RowSource {
         return name == null || object.node.get(name).isNull() ? EMPTY : bytes(object, name, member);
     }
 
-    /** That name, or else the one that has it in other letters or with other separators. */
+    /** Returns the field with that exact name, or else the field that matches ignoring case and separators. */
     private @Nullable String findName(JsonNode object, String member) throws BadRowException {
         if (object.has(member)) {
             return member;
@@ -193,7 +193,7 @@ final class JsonRows implements RowSource {
         return false;
     }
 
-    /** An object, with the text that it was read from. */
+    /** A parsed object with its source text. */
     private static final class Members {
         private final byte[] raw;
         private final JsonNode node;
@@ -203,7 +203,7 @@ final class JsonRows implements RowSource {
             this.node = node;
         }
 
-        /** The library writes {@code 0.00000001} as {@code 1E-8}, which would be another key. */
+        /** Jackson would format {@code 0.00000001} as {@code 1E-8}, which is a different key. */
         String numberAsWritten(String name) throws IOException {
             try (JsonParser parser = MAPPER.createParser(raw)) {
                 parser.nextToken();

@@ -5,8 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits JSON into its values, over any number of lines: those of the outermost array, or those that stand one behind the other. What is
- * inside of a value is not looked at, but for where it ends.
+ * Splits JSON into values that may span several lines: the elements of the outermost array, or a sequence of top-level values. It only
+ * finds where each value ends and does not parse it.
  */
 final class JsonText implements AutoCloseable {
     private final InputBytes in;
@@ -44,7 +44,7 @@ final class JsonText implements AutoCloseable {
         }
     }
 
-    /** Line on which the last value begins, from 1. */
+    /** The 1-based line on which the last value starts. */
     long line() {
         return line;
     }

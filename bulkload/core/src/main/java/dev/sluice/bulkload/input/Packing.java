@@ -12,7 +12,7 @@ import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
 import org.tukaani.xz.XZInputStream;
 
-/** How an input is packed, as its first bytes tell. Files of several members, one behind the other, are read to their end. */
+/** The compression of an input, detected from its magic bytes. Concatenated compressed streams are read to the end. */
 enum Packing {
     NONE("", ""),
     GZIP(".gz", "\u001f\u008b"),
@@ -20,11 +20,11 @@ enum Packing {
     BZIP2(".bz2", "BZh"),
     XZ(".xz", "\u00fd7zXZ\u0000");
 
-    /** What unpacking may take at most; a file that was packed with {@code xz -9} needs 65 MiB. */
+    /** The decompression memory limit. A file compressed with {@code xz -9} needs 65 MiB. */
     private static final int XZ_KIB_MAX = 100 * 1024;
 
     private static final String BZIP2_BLOCK = "1AY&SY";
-    /** Stands in the place of the first block where nothing was packed. */
+    /** The end-of-stream marker, which takes the place of the first block in an empty file. */
     private static final String BZIP2_END = "\u0017rE8P\u0090";
 
     private static final int BZIP2_MAGIC_BYTES = 10;
@@ -54,10 +54,10 @@ enum Packing {
         this.magic = magic;
     }
 
-    /** A kind of file that would only look like text in a strange encoding. */
+    /** The signature of an unsupported file type, which would otherwise be misread as text in an odd encoding. */
     private record Unreadable(int place, String magic, String advice) {}
 
-    /** The input may be whole, but is not what is read here. */
+    /** The input may be intact, but its format is not supported. */
     static final class UnreadableException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -66,7 +66,7 @@ enum Packing {
         }
     }
 
-    /** The name of a file without the ends that tell how it is packed. */
+    /** Strips the compression extensions from a file name. */
     static String withoutEnd(String name) {
         String lower = name.toLowerCase(Locale.ROOT);
         for (Packing packing : values()) {
@@ -77,7 +77,7 @@ enum Packing {
         return name;
     }
 
-    /** Looks at the first bytes, which stay to be read. Throws if they are those of what is no text and is not unpacked here. */
+    /** Detects the compression without consuming any bytes. Throws for an unsupported binary format. */
     static Packing of(BufferedInputStream in) throws IOException {
         in.mark(MAGIC_BYTES_MAX);
         String first = new String(in.readNBytes(MAGIC_BYTES_MAX), ISO_8859_1);
@@ -95,7 +95,7 @@ enum Packing {
         return NONE;
     }
 
-    /** Text may begin with the same three letters. */
+    /** Plain text may also begin with "BZh". */
     private static boolean isBzip2(String first) {
         String block = first.substring(0, Math.min(first.length(), BZIP2_MAGIC_BYTES));
         return block.endsWith(BZIP2_BLOCK) || block.endsWith(BZIP2_END);
@@ -104,7 +104,7 @@ enum Packing {
     InputStream unpack(BufferedInputStream in) throws IOException {
         return switch (this) {
             case NONE -> in;
-            // Java's own stream takes a damaged member behind the first one for the end of the file.
+            // The JDK's GZIPInputStream mistakes a corrupt member after the first for the end of the file.
             case GZIP ->
                 GzipCompressorInputStream.builder()
                         .setInputStream(in)

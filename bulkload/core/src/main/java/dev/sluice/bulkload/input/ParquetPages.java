@@ -18,20 +18,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pages of one column in a row group of a Parquet file, one behind the other, each with a header that may have a checksum.
+ * The consecutive pages of one column in a Parquet row group. Each page has a header with an optional checksum.
  *
- * @param offset of the first, in the file
- * @param bytes of all, with their headers
+ * @param offset file offset of the first page
+ * @param bytes total size of the pages, including their headers
  */
 record ParquetPages(String column, long offset, long bytes) {
     private static final Logger LOG = LoggerFactory.getLogger(ParquetPages.class);
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    /** Throws if a page is not what its checksum says. What has no checksum may be anything. */
+    /** Throws if a page does not match its checksum. Pages without a checksum pass. */
     void verify(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             if (offset < 0 || offset >= channel.size()) {
-                // Whoever reads the rows tells what is wrong.
+                // The row reader will report the error.
                 LOG.debug("{}: column {} begins at byte {}", file, column, offset);
                 return;
             }
@@ -44,7 +44,7 @@ record ParquetPages(String column, long offset, long bytes) {
                 try {
                     header = PageHeader.read(in);
                 } catch (TException e) {
-                    // Whoever reads the rows cannot read it either, or knows better where pages are.
+                    // The row reader will either fail too or locate the pages correctly.
                     LOG.debug("{}: no page header at byte {}", file, place, e);
                     return;
                 }
@@ -73,7 +73,7 @@ record ParquetPages(String column, long offset, long bytes) {
         return (int) crc.getValue();
     }
 
-    /** @param bytes of the page behind the header */
+    /** @param bytes size of the page without its header */
     private record PageHeader(int bytes, boolean hasCrc, int crc) {
         private static final short BYTES = 3;
         private static final short CRC = 4;

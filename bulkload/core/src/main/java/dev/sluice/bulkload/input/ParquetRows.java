@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows of a Parquet file, read by the driver of DuckDB, which is on the class path only where somebody installed it. Binary columns are
- * taken as they are, lists and structures as JSON, everything else as its text.
+ * Reads rows from a Parquet file through the DuckDB driver, which is an optional plugin. Binary columns are used as they are, lists and
+ * structs as JSON, and all other types as their text form.
  */
 final class ParquetRows implements RowSource {
     private static final Logger LOG = LoggerFactory.getLogger(ParquetRows.class);
@@ -119,13 +119,13 @@ final class ParquetRows implements RowSource {
         }
     }
 
-    /** The number of the row, as there are no lines. */
+    /** Returns the row number, because Parquet has no lines. */
     @Override
     public long line() {
         return line;
     }
 
-    /** The columns that are read, as JSON; bytes that are no text as PostgreSQL writes them. */
+    /** Returns the selected columns as JSON, with non-text bytes in PostgreSQL's bytea notation. */
     @Override
     public byte[] lastText() {
         ObjectNode row = JsonNodeFactory.instance.objectNode();
@@ -187,12 +187,12 @@ final class ParquetRows implements RowSource {
 
     private PreparedStatement prepare(String sql) throws SQLException {
         PreparedStatement statement = connection.prepareStatement(sql);
-        // A name is a pattern there.
+        // DuckDB treats the file name as a glob pattern.
         statement.setString(1, name.replaceAll("[\\[*?]", "[$0]"));
         return statement;
     }
 
-    /** From the end of the file, where all begins. */
+    /** Reads the row count from the file's footer. */
     private long count() throws IOException {
         try (PreparedStatement statement = prepare("SELECT sum(num_rows) FROM parquet_file_metadata(?)");
                 ResultSet result = statement.executeQuery()) {
@@ -203,10 +203,10 @@ final class ParquetRows implements RowSource {
         }
     }
 
-    /** @param pages of the columns that are read */
+    /** @param pages the pages of the selected columns */
     private record RowGroup(long rows, List<ParquetPages> pages) {}
 
-    /** None if their places cannot be told: checksums are optional, and the rows may be readable all the same. */
+    /** Returns no groups if the page offsets cannot be read: checksums are optional, and the rows may still be readable. */
     private Deque<RowGroup> rowGroups() {
         Deque<RowGroup> groups = new ArrayDeque<>();
         try (PreparedStatement statement = prepare("SELECT row_group_id, row_group_num_rows, path_in_schema,"
@@ -231,7 +231,7 @@ final class ParquetRows implements RowSource {
         return groups;
     }
 
-    /** @param path of a column in the schema, where those of lists and structures have several elements */
+    /** @param path a column's schema path, which has several elements for lists and structs */
     private boolean isRead(String path) {
         return names.stream()
                 .anyMatch(column ->
@@ -282,7 +282,7 @@ final class ParquetRows implements RowSource {
         };
     }
 
-    /** JSON has no number for NaN and the infinities: as PostgreSQL does, this makes texts of them. */
+    /** Quotes NaN and the infinities, as PostgreSQL does, because they are not valid JSON numbers. */
     private static byte[] withNumbersOnly(byte[] json) {
         ByteArrayOutputStream out = new ByteArrayOutputStream(json.length + 16);
         int copied = 0;
@@ -315,7 +315,7 @@ final class ParquetRows implements RowSource {
     }
 
     private record Column(String name, String type) {
-        /** An expression for the column's bytes. */
+        /** An SQL expression for the column's bytes. */
         String bytes() {
             String column = "file.\"" + name.replace("\"", "\"\"") + "\"";
             if (type.equals("BLOB")) {
@@ -342,7 +342,7 @@ final class ParquetRows implements RowSource {
     }
 
     private IOException unreadable(SQLException e) throws IOException {
-        // A checksum tells more, and the rows of the next group may be read ahead.
+        // A checksum error is more informative, and DuckDB may have read ahead into the next row group.
         verifyNext();
         return new IOException(
                 name + ": cannot be read behind row " + line + ", most likely because it is damaged: " + firstLine(e),
@@ -353,7 +353,7 @@ final class ParquetRows implements RowSource {
         return new IOException(name + ": " + firstLine(e), e);
     }
 
-    /** Behind it there is the query, which is not the user's. */
+    /** The rest of the message quotes the internal query, which means nothing to the user. */
     private static String firstLine(SQLException e) {
         return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
     }

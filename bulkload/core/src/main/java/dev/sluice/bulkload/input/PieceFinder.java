@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells pieces of one file, as {@code split} cuts them, from whole files, where names tell neither. A file with a byte order mark or a
- * header of its own is whole; where none has a header, and in JSON, one that begins with a row while the file before ends with one.
+ * Distinguishes pieces of one file, as produced by {@code split}, from complete files. A file is complete if it has its own byte order mark
+ * or header. In JSON and headerless input, it is complete if it starts with a full row and the previous file ends with one.
  */
 final class PieceFinder {
     private static final Logger LOG = LoggerFactory.getLogger(PieceFinder.class);
@@ -29,7 +29,7 @@ final class PieceFinder {
     private final boolean isEachNamed;
 
     /**
-     * @param format of all files; if empty their content tells
+     * @param format format of all files; if empty, it is detected from their content
      * @param isEachNamed false if the files were found in a directory
      */
     PieceFinder(Optional<RowFormat> format, ReadOptions options, boolean isEachNamed) {
@@ -38,7 +38,7 @@ final class PieceFinder {
         this.isEachNamed = isEachNamed;
     }
 
-    /** The files in their order, pieces of the same one together. */
+    /** Groups the pieces of each file, preserving the order. */
     List<List<Path>> group(List<Path> files) throws IOException {
         List<List<Path>> groups = new ArrayList<>();
         FileBeginning first = null;
@@ -49,8 +49,8 @@ final class PieceFinder {
                 try {
                     first = files.size() == 1 ? null : FileBeginning.of(file, format, options);
                 } catch (IOException e) {
-                    // It may be cut within its header. If not, whoever reads the rows meets the same fault, and tells
-                    // it.
+                    // The file may be split within its header. Otherwise, the row reader will hit the same error and
+                    // report it.
                     LOG.debug("{} cannot be read by itself", file, e);
                     groups.get(groups.size() - 1).addAll(files.subList(i, files.size()));
                     return groups;
@@ -99,7 +99,7 @@ final class PieceFinder {
             String text = new String(end, UTF_8);
             boolean hasLineEnd = text.endsWith("\n");
             String line = text.lines().reduce("", (earlier, later) -> later);
-            // Half a row of one column looks like a whole one.
+            // With a single column, a partial row looks like a complete row.
             return first.endsRow(line) && (hasLineEnd || isEachNamed || first.columnCount() != 1);
         }
     }

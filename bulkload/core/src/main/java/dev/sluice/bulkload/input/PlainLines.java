@@ -13,8 +13,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads lines of a table that say all by themselves, which nearly all do: as many fields as there are columns, none that begins with a quote
- * or an escape. {@link DelimitedRows} reads every other line, and would read these alike. Used by several threads.
+ * The fast path for self-contained lines of delimited text, which nearly all are: the expected number of fields, none starting with a quote
+ * or an escape. {@link DelimitedRows} handles all other lines, and would parse these identically. Thread-safe.
  */
 final class PlainLines {
     private final byte delimiter;
@@ -26,8 +26,8 @@ final class PlainLines {
     private final BlockReading reading;
 
     /**
-     * @param header the names of the columns; none without a header
-     * @param hasEscapes true if a backslash means something wherever it stands
+     * @param header the column names; empty without a header
+     * @param hasEscapes true if a backslash is special anywhere in a line
      */
     PlainLines(TableForm form, byte[][] header, boolean hasEscapes, BlockReading reading) {
         this.delimiter = form.records().delimiter();
@@ -39,13 +39,13 @@ final class PlainLines {
         this.reading = reading;
     }
 
-    /** False if lines of such a table cannot be read so. */
+    /** Whether the fast path supports the table's syntax. */
     static boolean canRead(TableForm form) {
         RecordForm records = form.records();
         return !records.skipsBlanks() && records.delimiter() != records.lineEnd();
     }
 
-    /** Reads whole lines of a text into the block, until one needs a closer look. */
+    /** Parses complete lines into a block, until it reaches a line that needs the slow path. */
     final class Reader {
         private final byte[] text;
         private final int end;
@@ -57,9 +57,9 @@ final class PlainLines {
         private long lines;
 
         /**
-         * @param from where the first line begins
-         * @param end behind the last line
-         * @param placeOfText of its first byte in the file
+         * @param from offset of the first line
+         * @param end offset after the last line
+         * @param placeOfText file offset of the first byte of {@code text}
          */
         Reader(byte[] text, int from, int end, long placeOfText, RowBlock block) {
             this.text = text;
@@ -69,12 +69,12 @@ final class PlainLines {
             this.block = block;
         }
 
-        /** Where the first line begins that was not read. */
+        /** The offset of the first unread line. */
         int position() {
             return position;
         }
 
-        /** Lines that were read, with or without a row. */
+        /** The number of lines read, including empty lines. */
         long lines() {
             return lines;
         }
@@ -90,7 +90,7 @@ final class PlainLines {
             }
         }
 
-        /** Finds the fields of a line. Returns where the next line begins, or -1 if there are more or less fields than columns. */
+        /** Splits a line into fields. Returns the offset of the next line, or -1 if the number of fields is wrong. */
         private int split() {
             int start = position;
             int fields = 0;
@@ -114,11 +114,11 @@ final class PlainLines {
             }
         }
 
-        /** Adds the row of the line, if it has one. False if it needs a closer look. */
+        /** Adds the line's row, if it has one. Returns false if the line needs the slow path. */
         private boolean take() {
             int lineStart = starts[0];
             if (ends[0] == lineStart) {
-                // An empty line is no row; one with an empty first field may be one.
+                // Skip an empty line. A line whose first field is empty may be a row, so it takes the slow path.
                 return isAtLineEnd(lineStart);
             }
             int length = ends[columnCount - 1] - lineStart;
@@ -185,7 +185,7 @@ final class PlainLines {
             }
             int lineStart = starts[0];
             int lineStop = ends[columnCount - 1];
-            // A blank line is no row; and each file that was put behind another may begin with a mark.
+            // Blank lines are not rows, and each part of a concatenated file may begin with a byte order mark.
             return text[lineStart] != ' '
                     && text[lineStart] != '\t'
                     && text[lineStart] != TextMark.FIRST_OF_UTF_8

@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.input;
 
-/** Tells fields in quotes from fields with quotes. */
+/** Distinguishes quoted fields from fields that merely contain quotes. */
 final class Quotes {
     private Quotes() {}
 
@@ -11,7 +11,7 @@ final class Quotes {
                 && withoutDoubled(field).indexOf('"') < 0;
     }
 
-    /** True for {@code "says ""hi"""}, which nobody means as it stands. */
+    /** True for a field like {@code "says ""hi"""}, which is almost certainly quoted rather than literal. */
     static boolean areDoubledIn(String field) {
         return areAround(field) && field.indexOf('"', 1) < field.length() - 1;
     }

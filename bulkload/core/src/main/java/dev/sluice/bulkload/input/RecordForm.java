@@ -1,12 +1,12 @@
 package dev.sluice.bulkload.input;
 
 /**
- * What parts records and their fields.
+ * The syntax that separates records and fields.
  *
- * @param delimiter between fields; that of a text without fields is its line end
- * @param hasQuotes true if a field in double quotes may hold delimiters, line ends and doubled quotes
- * @param skipsBlanks true if blanks beside a delimiter are no part of the fields
- * @param lineEnd a line feed, before which a carriage return is dropped, or a carriage return
+ * @param delimiter the field separator; equal to the line end if each line is a single field
+ * @param hasQuotes true if a double-quoted field may contain delimiters, line breaks and doubled quotes
+ * @param skipsBlanks true to strip spaces next to delimiters
+ * @param lineEnd a line feed (preceding carriage returns are dropped) or a carriage return
  */
 record RecordForm(byte delimiter, boolean hasQuotes, boolean skipsBlanks, byte lineEnd) {
     /** Each line is a record with one field. */

@@ -7,16 +7,16 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Splits text into records of fields, byte by byte. A malformed record costs only itself: reading goes on at the next line,
- * also if it was a quote that is never closed.
+ * Splits text into records and fields, byte by byte. After a malformed record, even one with an unclosed quote, reading resumes at the next
+ * line.
  */
 final class RecordReader implements AutoCloseable {
-    /** Largest record. What is longer is a bad row. */
+    /** The maximum record size. A longer record is a bad row. */
     static final int RECORD_BYTES_MAX = RowBytes.ROW_BYTES_MAX;
 
     static final String NOT_CLOSED = "a quote is not closed";
 
-    /** A field with more lines may be rows between two quotes that do not belong together. */
+    /** A field with more lines may really be many rows between two unrelated quotes. */
     private static final int LINES_OF_FIELD_MAX = 100;
 
     private static final int LINES_TO_AN_ODD_ONE_MIN = 10;
@@ -27,15 +27,15 @@ final class RecordReader implements AutoCloseable {
     private final boolean isQuoted;
     private final boolean skipsBlanks;
     private final byte lineEnd;
-    /** The record as it stands in the input, and the content of its fields one after the other. */
+    /** The raw record, and the concatenated contents of its fields. */
     private byte[] raw = new byte[4096];
 
     private byte[] fields = new byte[4096];
     private int[] ends = new int[16];
     private int rawLength;
-    /** Bytes of the record that are not kept, as it is too long. */
+    /** Bytes discarded because the record is too long. */
     private long bytesLeftOut;
-    /** Delimiters on the last line of what is not kept. */
+    /** Delimiters on the last line of the discarded part. */
     private int delimitersLeftOut;
 
     private long place;
@@ -45,7 +45,7 @@ final class RecordReader implements AutoCloseable {
     private final BitSet fieldsInQuotes = new BitSet();
     private long linesRead;
     private long line;
-    /** Line on which the last quote around a field opened. */
+    /** The line on which the last quoted field started. */
     private long quoteLine;
 
     RecordReader(InputBytes in, RecordForm form) {
@@ -78,13 +78,12 @@ final class RecordReader implements AutoCloseable {
         return true;
     }
 
-    /** Goes on at another place, before which there are so many lines. */
+    /** Seeks to an offset that is preceded by the given number of lines. */
     void moveTo(long newPlace, long lines) throws IOException {
         in.moveTo(newPlace);
         linesRead = lines;
     }
 
-    /** Lines that have been read. */
     long linesRead() {
         return linesRead;
     }
@@ -93,7 +92,7 @@ final class RecordReader implements AutoCloseable {
         return fieldCount;
     }
 
-    /** Content of a field, counted from 0. */
+    /** Returns the content of the field with the given 0-based index. */
     byte[] field(int index) {
         return Arrays.copyOfRange(fields, index == 0 ? 0 : ends[index - 1], ends[index]);
     }
@@ -109,12 +108,12 @@ final class RecordReader implements AutoCloseable {
         return fieldCount == others.length;
     }
 
-    /** True if there were quotes around a field, which are no part of it. */
+    /** Whether the field was quoted. The quotes are not part of its content. */
     boolean isInQuotes(int index) {
         return fieldsInQuotes.get(index);
     }
 
-    /** True for a field such as {@code  "x"}, which has no quotes around it for the blank. */
+    /** True for a field such as {@code  "x"}, which does not count as quoted because of the leading space. */
     boolean hasBlankBeforeQuote(int index) {
         int at = index == 0 ? 0 : ends[index - 1];
         if (at == ends[index] || fields[at] != ' ' || fieldsInQuotes.get(index)) {
@@ -126,12 +125,12 @@ final class RecordReader implements AutoCloseable {
         return at < ends[index] && fields[at] == QUOTE;
     }
 
-    /** The record as it stands in the input, without the end of its line; also a malformed one. */
+    /** Returns the raw record without its line end, even if it is malformed. */
     byte[] raw() {
         return Arrays.copyOf(raw, rawLength);
     }
 
-    /** True if the last field begins with a quote that has no other one: a line end may be part of it. */
+    /** Whether the last field starts with an unmatched quote, so that it may continue on the next line. */
     boolean isQuoteOpen() {
         int from = fieldCount < 2 ? 0 : ends[fieldCount - 2];
         if (from == fieldsLength || fields[from] != QUOTE) {
@@ -153,7 +152,7 @@ final class RecordReader implements AutoCloseable {
         return false;
     }
 
-    /** True if the text has ended within quotes of the last record, which may be a whole one in a longer text. */
+    /** Whether the input ended inside a quoted field. In a truncated sample, the record may still be valid. */
     boolean isUnclosed() {
         return isUnclosed;
     }
@@ -162,7 +161,7 @@ final class RecordReader implements AutoCloseable {
         return rawLength == otherRaw.length && Arrays.equals(raw, 0, rawLength, otherRaw, 0, rawLength);
     }
 
-    /** For messages: where the last record ends, or nothing if that is the line on which it begins. */
+    /** A message suffix that names the record's last line; empty for a single-line record. */
     String extent() {
         return linesRead > line ? "; the row goes on to line " + linesRead : "";
     }
@@ -173,8 +172,8 @@ final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * True if the last record may be many rows, from a quote that is a slip to another one: its first line, its last one and nearly all
-     * between them have as many delimiters as a row. Lists and tables in a field do not, as other fields stand before or behind them.
+     * Whether the last record may be many rows between two stray quotes: its first, last and nearly all other lines have as many delimiters
+     * as a row. A list or table inside a real field does not, because other fields precede or follow it.
      */
     boolean mayHoldRows(int columnCount) {
         if (!hasManyLines()) {
@@ -203,7 +202,7 @@ final class RecordReader implements AutoCloseable {
         return linesRead - line >= LINES_OF_FIELD_MAX;
     }
 
-    /** True if no field has anything but spaces and tabs. */
+    /** Whether all fields contain only spaces and tabs. */
     boolean isBlank() {
         for (int i = 0; i < fieldsLength; i++) {
             if (fields[i] != ' ' && fields[i] != '\t') {
@@ -213,7 +212,7 @@ final class RecordReader implements AutoCloseable {
         return true;
     }
 
-    /** Line on which the record begins, from 1. */
+    /** The 1-based line on which the record starts. */
     long line() {
         return line;
     }
@@ -274,7 +273,7 @@ final class RecordReader implements AutoCloseable {
         }
     }
 
-    /** Keeps what stands before that byte or the line end, as far as it is read already and there is room for it. Returns how much. */
+    /** Copies buffered bytes up to the given byte or the line end, within the record size limit. Returns the number copied. */
     private int takeText(byte end) {
         if (rawLength == RECORD_BYTES_MAX) {
             return 0;
@@ -346,7 +345,7 @@ final class RecordReader implements AutoCloseable {
         String fault = faultBehindQuote(before, next);
         in.putBack(new byte[] {(byte) next}, 0, 1);
         if (bytesLeftOut > 0 || (hasManyLines() && before != '\\')) {
-            // Most likely this is a quote of another row, far behind one that was a slip.
+            // This quote most likely belongs to a much later row, and the opening quote was a stray one.
             throw unclosedQuote();
         }
         skipLine();
@@ -361,7 +360,7 @@ final class RecordReader implements AutoCloseable {
         return "text behind a closing quote" + (isBlank ? "; if it is only blanks, say --skip-blanks" : "");
     }
 
-    /** Keeps a byte of the record, if there is room. */
+    /** Appends a byte to the raw record, or counts it as discarded if the record is too long. */
     private void take(int next) {
         if (rawLength == RECORD_BYTES_MAX) {
             bytesLeftOut++;
@@ -398,7 +397,7 @@ final class RecordReader implements AutoCloseable {
         ends[fieldCount++] = fieldsLength;
     }
 
-    /** Programs that make two characters of each line feed do so with those that have one before it, too. */
+    /** Drops all trailing carriage returns, because tools that convert LF to CRLF also turn CRLF into CRCRLF. */
     private void dropCarriageReturns() {
         int fieldStart = fieldCount == 0 ? 0 : ends[fieldCount - 1];
         while (bytesLeftOut == 0 && fieldsLength > fieldStart && fields[fieldsLength - 1] == '\r') {
@@ -414,7 +413,7 @@ final class RecordReader implements AutoCloseable {
         }
     }
 
-    /** Puts back all behind the first line of the record, as the quote may only be a slip of that line. */
+    /** Pushes back everything after the record's first line, because the opening quote may be a stray one. */
     private BadRowException unclosedQuote() throws IOException {
         int end = 0;
         while (end < rawLength && raw[end] != lineEnd) {
@@ -437,7 +436,7 @@ final class RecordReader implements AutoCloseable {
         return new BadRowException(line, NOT_CLOSED + (quoteLine > line ? "; it opens on line " + quoteLine : ""));
     }
 
-    /** Goes behind the end of the line, and keeps what it skips as far as there is room. */
+    /** Skips to the next line, appending the skipped bytes to the raw record up to the size limit. */
     private void skipLine() throws IOException {
         int next = in.next();
         while (next >= 0 && next != lineEnd) {

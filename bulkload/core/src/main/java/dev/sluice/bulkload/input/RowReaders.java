@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Opens files, directories and streams as sources of rows. Compression and encoding are detected from the first bytes. */
 public final class RowReaders {
-    /** Stands for the standard input in the files of {@link #openAll}. */
+    /** The path that denotes standard input in {@link #openAll}. */
     public static final Path STANDARD_INPUT = Path.of("-");
 
     private static final Map<String, RowFormat> ENDS = Map.ofEntries(
@@ -27,7 +27,7 @@ public final class RowReaders {
             Map.entry(".jsonl", RowFormat.JSON_LINES),
             Map.entry(".ndjson", RowFormat.JSON_LINES),
             Map.entry(".parquet", RowFormat.PARQUET),
-            // Not readable, which their content says with what to do.
+            // Unsupported, but listed so that content detection can give a helpful error.
             Map.entry(".xlsx", RowFormat.CSV),
             Map.entry(".xls", RowFormat.CSV),
             Map.entry(".ods", RowFormat.CSV),
@@ -63,7 +63,7 @@ public final class RowReaders {
         return new InputFiles(files, format, options, mayBeEmpty, output);
     }
 
-    /** The format that the file's name tells. Throws {@link IllegalArgumentException} if it tells none. */
+    /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */
     public static RowFormat formatOfName(Path file) {
         String name = Packing.withoutEnd(file.toString()).toLowerCase(Locale.ROOT);
         for (Map.Entry<String, RowFormat> end : ENDS.entrySet()) {
@@ -76,13 +76,13 @@ public final class RowReaders {
                 + " .parquet, all but the last also with .gz, .zst, .bz2 or .xz; or say --format");
     }
 
-    /** True if the file's name tells a format. */
+    /** Whether the file's extension indicates a format. */
     public static boolean hasFormatInName(Path file) {
         String name = Packing.withoutEnd(file.getFileName().toString()).toLowerCase(Locale.ROOT);
         return ENDS.keySet().stream().anyMatch(name::endsWith);
     }
 
-    /** What the text itself tells: JSON begins with a bracket, and a table has its delimiters in the first line. */
+    /** Guesses the format from the content: JSON starts with a bracket, TSV has a tab in its first line, and anything else is CSV. */
     static RowFormat formatOfContent(InputBytes text) throws IOException {
         String head = new String(text.head(InputBytes.BUFFER_BYTES), UTF_8).strip();
         if (head.startsWith("{") || head.startsWith("[")) {
@@ -99,10 +99,10 @@ public final class RowReaders {
     }
 
     /**
-     * Reads rows of a stream, which is closed with them.
+     * Reads rows from a stream. Closing the source closes the stream.
      *
-     * @param name for messages
-     * @param bytesTotal 0 if it is not known
+     * @param name used in error messages
+     * @param bytesTotal 0 if unknown
      */
     public static RowSource open(RowFormat format, InputStream in, String name, long bytesTotal, ReadOptions options)
             throws IOException {
@@ -113,14 +113,14 @@ public final class RowReaders {
         return open(format, InputBytes.open(in, name, bytesTotal, options.encoding()), options);
     }
 
-    /** Opens a file whose name tells the format, which may not be the whole truth. */
+    /** Opens a file whose format was inferred from its name, and so may be wrong. */
     static RowSource openAsNamed(RowFormat format, Path file, ReadOptions options) throws IOException {
         return format == RowFormat.PARQUET
                 ? open(format, file, options)
                 : openAsGuessed(format, InputBytes.open(file, options.encoding()), options);
     }
 
-    /** Reads rows of a text that nobody has said to be in the format. */
+    /** Opens an input whose format was guessed rather than specified. */
     static RowSource openAsGuessed(RowFormat format, InputBytes in, ReadOptions options) {
         return open(format, in, false, options);
     }

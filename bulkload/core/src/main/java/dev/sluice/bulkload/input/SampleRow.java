@@ -3,10 +3,10 @@ package dev.sluice.bulkload.input;
 import java.util.List;
 
 /**
- * One row of the beginning of a table.
+ * One row of the sample taken from the start of a table.
  *
- * @param fields with the blanks around them
- * @param fault empty, or why it cannot be read
+ * @param fields the fields, including surrounding spaces
+ * @param fault the parse error; empty if there is none
  */
 record SampleRow(long line, List<String> fields, String fault) {
     boolean isBlank() {
@@ -17,12 +17,12 @@ record SampleRow(long line, List<String> fields, String fault) {
         return fields.stream().map(String::strip).toList();
     }
 
-    /** How many fields behind the first one begin with a blank. */
+    /** The number of fields after the first that start with a space. */
     long blanksBehindDelimiters() {
         return fields.stream().skip(1).filter(field -> field.startsWith(" ")).count();
     }
 
-    /** How many fields have anything. */
+    /** The number of non-blank fields. */
     long filledCount() {
         return fields.stream().filter(field -> !field.isBlank()).count();
     }
@@ -31,7 +31,7 @@ record SampleRow(long line, List<String> fields, String fault) {
         return column == ColumnPlaces.WHOLE_ROW || !field(column).isEmpty();
     }
 
-    /** Without the blanks around it; empty if there is no such column. */
+    /** Returns the stripped field; empty if there is no such column. */
     String field(int column) {
         return column >= 0 && column < fields.size() ? fields.get(column).strip() : "";
     }

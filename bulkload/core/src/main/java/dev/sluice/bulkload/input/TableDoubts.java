@@ -11,11 +11,11 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Refuses tables whose beginning can be read in two ways, and names what decides. */
+/** Rejects tables whose layout is ambiguous, with a message that names the option that resolves it. */
 final class TableDoubts {
     private static final Logger LOG = LoggerFactory.getLogger(TableDoubts.class);
 
-    /** A number, or a text with a blank behind each comma. */
+    /** Matches a number with a decimal comma, or prose with a space after each comma. */
     private static final Pattern COMMAS_IN_FIELD = Pattern.compile("\\s*[-+]?[0-9.]*,[0-9]+\\s*|([^,]|, )*");
 
     private final String name;
@@ -28,7 +28,7 @@ final class TableDoubts {
         this.options = options;
     }
 
-    /** @param candidates delimiters that were looked for */
+    /** @param candidates the delimiters that were tried */
     void requireOneReading(TableForm found, Set<Character> candidates) throws IOException {
         requireNoBlanks(found);
         requireNoCommasInFields(found);
@@ -40,7 +40,7 @@ final class TableDoubts {
         requireTitles(above, header, places);
     }
 
-    /** Columns that are only counted are found in a title as well, and then the header would be a row. */
+    /** Columns selected by number also match a title line, and the real header would then be read as a row. */
     private void requireNoTitle(SampleRow row, ColumnPlaces places) throws IOException {
         List<String> names = row.names();
         if (names.size() > 1
@@ -53,10 +53,10 @@ final class TableDoubts {
         }
     }
 
-    /** What is above the header is left out, so it may not look like a row. */
+    /** Lines above the header are skipped, so they must not look like rows. */
     private void requireTitles(List<SampleRow> above, SampleRow header, ColumnPlaces places) throws IOException {
         for (SampleRow row : above) {
-            // A title that stands alone has no row behind it, also where the value is the whole row.
+            // A single-cell title is not a row, even if the value is the whole row.
             if (row.fields().size() == header.fields().size()
                     && (row.filledCount() > 1 || row.fields().size() == 1)
                     && row.isFilled(places.hashKey())
@@ -67,7 +67,7 @@ final class TableDoubts {
         }
     }
 
-    /** So a spreadsheet writes a table whose rows it did not split when it was opened. */
+    /** A spreadsheet quotes whole rows when it saves a table that it did not split into columns on opening. */
     void requireNoQuotesAroundRows() throws IOException {
         for (SampleRow row : head.rows(RecordForm.LINES)) {
             String line = row.field(0);
@@ -84,7 +84,7 @@ final class TableDoubts {
         }
     }
 
-    /** Nobody can tell whether a blank beside each delimiter belongs to the text. */
+    /** Spaces next to every delimiter could be either padding or data. */
     private void requireNoBlanks(TableForm found) throws IOException {
         if (options.skipsBlanks().isPresent() || !options.hasHeader() || found.columnCount() == 1) {
             return;
@@ -100,13 +100,13 @@ final class TableDoubts {
         }
     }
 
-    /** Quoted fields have none even then. */
+    /** Quoted fields have no leading space even in a padded table, so one such space per row suffices. */
     private static boolean haveBlanksBehindDelimiters(List<SampleRow> rows) {
         return rows.get(0).fields().stream().skip(1).allMatch(name -> name.isEmpty() || name.startsWith(" "))
                 && rows.stream().allMatch(row -> row.blanksBehindDelimiters() > 0);
     }
 
-    /** True if blanks give all fields of a column the same width, as database tools do; the last column may be without. */
+    /** Whether the columns are space-padded to a fixed width, as database tools print them. The last column may be unpadded. */
     private static boolean areFilledUp(List<SampleRow> rows) {
         int columns = rows.get(0).fields().size() - 1;
         return IntStream.range(0, columns).allMatch(column -> hasOneWidth(rows, column))
@@ -124,7 +124,7 @@ final class TableDoubts {
                 == 1;
     }
 
-    /** A table of one column that has several with another delimiter is most likely one of those. */
+    /** A single-column table that has several columns under another delimiter most likely uses that delimiter. */
     private void requireColumns(TableForm found, Set<Character> candidates) throws IOException {
         if (found.columnCount() > 1 || options.delimiter().isPresent()) {
             return;
@@ -144,7 +144,7 @@ final class TableDoubts {
         }
     }
 
-    /** Without a header nothing tells whether a comma ends a column, or stands in a number such as 1,5 or in a text. */
+    /** Without a header, a comma could be a delimiter, or part of prose or of a number such as 1,5. */
     private void requireNoCommasInFields(TableForm found) throws IOException {
         if (options.hasHeader()
                 || options.delimiter().isPresent()

@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a table is written, as its beginning tells: people's programs put other characters between fields and rows, and titles above the
- * header. The form that the format's name says comes first; another one is taken only where the columns cannot be found in that.
+ * The layout of a delimited table, detected from its start. Real inputs vary in delimiters and line ends, and may have titles above the
+ * header. The format's standard syntax is tried first; another is used only if the columns cannot be found with it.
  *
- * @param rowsAbove rows before the first one with content, the header among them
- * @param columnCount of the first row with content, or of the header
- * @param names of the columns; none without a header
- * @param unitsLine of a row right below the header that is none; 0 if there is no such row
+ * @param rowsAbove rows before the first data row, including the header
+ * @param columnCount number of columns in the header or the first data row
+ * @param names the column names; empty without a header
+ * @param unitsLine line number of a units or ruler row directly below the header; 0 if there is none
  */
 record TableForm(
         RecordForm records, int rowsAbove, int columnCount, ColumnPlaces places, List<String> names, long unitsLine) {
@@ -27,7 +27,7 @@ record TableForm(
     static @Nullable TableForm find(InputBytes in, RowFormat format, ReadOptions options) throws IOException {
         TableHead head = new TableHead(in, InputBytes.BUFFER_BYTES, format, options);
         if (!head.hasRows()) {
-            // The first row may be as long as a row can be.
+            // Retry with a sample large enough for a first row of the maximum size.
             head = new TableHead(in, InputBytes.BUFFER_BYTES + RecordReader.RECORD_BYTES_MAX, format, options);
             if (head.isCut() && !head.hasRows()) {
                 throw new IOException(in.name() + ": " + head.faultOfFirstRow());
@@ -117,7 +117,7 @@ record TableForm(
             return null;
         }
 
-        /** {@code COPY} writes a header only if it is told to. */
+        /** {@code COPY} writes a header only on request. */
         private boolean isCopyWithoutHeader(SampleRow row) {
             return format == RowFormat.POSTGRES
                     && row.fields().stream()
@@ -125,7 +125,7 @@ record TableForm(
                                     name.strip(), options.columns().hashKey()));
         }
 
-        /** A character that is common in texts is never taken for a delimiter, but named where it makes columns of them. */
+        /** Characters that are common in text are never chosen as the delimiter, but are suggested if they yield consistent columns. */
         private void requireNoOtherDelimiter(Set<Character> tried) throws IOException {
             if (options.delimiter().isPresent() || head.declaredDelimiter().isPresent()) {
                 return;

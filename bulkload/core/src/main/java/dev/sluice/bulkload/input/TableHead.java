@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The beginning of a table, and its first rows as they are with one delimiter or another. */
+/** A sample from the start of a table, which can be parsed with different candidate delimiters. */
 final class TableHead {
-    /** Those that are looked for; others are too common in texts. */
+    /** The delimiters that are detected automatically. Others are too common in text. */
     static final List<Character> DELIMITERS = List.of(',', ';', '\t', '|');
 
     static final String ANY_DELIMITER = "[,;\t|]";
 
-    /** These are parts of names, numbers, dates and paths. */
+    /** Never suggested as delimiters, because they occur in names, numbers, dates and paths. */
     private static final String NO_DELIMITERS = "\"\r\n_-./@'";
 
     private static final int ROWS_MAX = 20;
@@ -43,12 +43,12 @@ final class TableHead {
         this.declared = declaredDelimiter(head);
     }
 
-    /** False if the whole text is here. */
+    /** False if the sample contains the whole input. */
     boolean isCut() {
         return isCut;
     }
 
-    /** Spreadsheets take {@code sep=;} on the first line for the delimiter. */
+    /** The delimiter declared by a first line like {@code sep=;}, a spreadsheet convention. */
     Optional<Character> declaredDelimiter() {
         return declared;
     }
@@ -62,13 +62,13 @@ final class TableHead {
                 .filter(row -> !row.fault().isEmpty() || !row.isBlank())
                 .findFirst();
         if (isCut && first.isPresent() && first.get().fault().startsWith(RecordReader.NOT_CLOSED)) {
-            // What follows is no table if the first row is a text that is too long, and has no header anyway.
+            // The first row may be an overlong quoted field. Accept only consistent rows in a table without a header.
             return !options.hasHeader() && !rows.isEmpty() && haveSameColumns(rows);
         }
         return !rows.isEmpty();
     }
 
-    /** Why there are no rows in a text that is cut: where a quote opens, its end may be behind that. */
+    /** Explains why a truncated sample has no rows. A quote that opens in the sample may close beyond it. */
     String faultOfFirstRow() throws IOException {
         return usualRows().stream()
                         .filter(row -> !row.fault().isEmpty())
@@ -83,14 +83,14 @@ final class TableHead {
         return rows(form(options.delimiter().orElse(format == RowFormat.CSV ? ',' : '\t')));
     }
 
-    /** But for a few, which may be bad rows. */
+    /** Tolerates a few outliers, which may be bad rows. */
     private static boolean haveSameColumns(List<SampleRow> rows) {
         int count = rows.get(0).fields().size();
         long oddRows = rows.stream().filter(row -> row.fields().size() != count).count();
         return oddRows * ROWS_TO_AN_ODD_ONE_MIN <= rows.size();
     }
 
-    /** True if the rows from the header on have its columns, but for a few. */
+    /** Whether nearly all rows from the header on have the same number of columns. */
     boolean hasSameColumns(TableForm found) throws IOException {
         return haveSameColumns(rows(found.records()).stream()
                 .skip(Math.max(0, found.rowsAbove() - 1))
@@ -98,7 +98,7 @@ final class TableHead {
                 .toList());
     }
 
-    /** What may be between columns though it is no usual delimiter, and is somewhere in the text. */
+    /** The punctuation characters in the sample, which are candidates for an unusual delimiter. */
     List<Character> punctuation() {
         BitSet found = new BitSet();
         for (byte next : head) {
@@ -153,7 +153,7 @@ final class TableHead {
         return switch (format) {
             case CSV -> true;
             case POSTGRES -> false;
-            // Between tabs quotes are text, unless a spreadsheet wrote them, or all fields have them.
+            // In TSV, quotes are literal unless a spreadsheet wrote the file or the first rows look quoted.
             default ->
                 delimiter != '\t'
                         || !in.encoding().equals(UTF_8)
@@ -171,14 +171,14 @@ final class TableHead {
         return rows.stream().flatMap(row -> row.fields().stream()).anyMatch(Quotes::areDoubledIn);
     }
 
-    /** As the option takes it. */
+    /** Formats a delimiter as the command-line option accepts it. */
     static String shown(char delimiter) {
         return delimiter == '\t'
                 ? "\\t"
                 : delimiter < ' ' ? String.format(Locale.ROOT, "\\x%02x", (int) delimiter) : String.valueOf(delimiter);
     }
 
-    /** Old programs end lines with a carriage return alone. Where there is a line feed outside of quotes, that is the end. */
+    /** Detects the line end: a line feed if there is one outside quotes, or else the bare carriage return of old programs. */
     private static byte lineEnd(byte[] head) {
         boolean isInQuotes = false;
         boolean hasCarriageReturn = false;

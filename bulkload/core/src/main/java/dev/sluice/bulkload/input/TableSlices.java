@@ -12,9 +12,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A table that is read in slices, several at the same time, as far as its lines are {@linkplain PlainLines plain}. */
+/** Parses slices of a delimited file in parallel, as far as its lines are {@linkplain PlainLines plain}. */
 final class TableSlices implements AutoCloseable {
-    /** Rows with long values take so much less than their text; others make their block grow. */
+    /** Sizes a block's initial buffer for rows whose long values stay in the file. Other rows make the block grow. */
     private static final int TEXT_BYTES_PER_BLOCK_BYTE = 8;
 
     private static final int READ_ON_BYTES = 4 * 1024;
@@ -27,7 +27,7 @@ final class TableSlices implements AutoCloseable {
     private final Queue<byte[]> buffers = new ConcurrentLinkedQueue<>();
     private long begun;
 
-    /** @param from where a line begins, not the first one */
+    /** @param from offset of the start of a line other than the first */
     TableSlices(ValueFile file, byte lineEnd, PlainLines lines, BlockReading reading, long from) {
         this.file = file;
         this.lineEnd = lineEnd;
@@ -37,16 +37,16 @@ final class TableSlices implements AutoCloseable {
     }
 
     /**
-     * The lines that begin in one part of the file.
+     * The lines that start in one range of the file.
      *
-     * @param begin of the first
-     * @param end behind the last one that could be read
-     * @param stop behind the last one
-     * @param lineCount that were read
+     * @param begin offset of the first line
+     * @param end offset after the last line that the fast path could parse
+     * @param stop offset after the last line
+     * @param lineCount number of lines parsed
      */
     record Slice(long begin, long end, long stop, long lineCount, RowBlock rows) {}
 
-    /** The slice that has the line at that place, which must not be before an earlier one; null behind the last line. */
+    /** Returns the slice that contains the line at the offset, or null after the last line. Offsets must not decrease. */
     @Nullable
     Slice next(long place) throws IOException {
         while (true) {
@@ -83,7 +83,7 @@ final class TableSlices implements AutoCloseable {
     }
 
     private Slice read(long from, long to, byte[] text) throws IOException {
-        // With the byte before, which tells whether a line begins there.
+        // Include the preceding byte, which shows whether a line starts at the slice boundary.
         long place = from - 1;
         int length = (int) (to - place);
         file.read(place, text, 0, length);
@@ -98,7 +98,7 @@ final class TableSlices implements AutoCloseable {
         return new Slice(place + begin, place + reader.position(), place + end, reader.lines(), rows.trimmed());
     }
 
-    /** Reads on to the end of the last line, as far as there is room. */
+    /** Extends the slice to the end of its last line, as far as the buffer allows. */
     private int endOfLastLine(byte[] text, long place, int length) throws IOException {
         int end = length;
         while (text[end - 1] != lineEnd && end < text.length && place + end < file.size()) {
@@ -121,7 +121,7 @@ final class TableSlices implements AutoCloseable {
         return WordSearch.indexOfEither(lineEnd, lineEnd, text, from, to);
     }
 
-    /** Waits also when interrupted: a slice is short, and the build looks for that itself. */
+    /** Waits uninterruptibly: parsing a slice is quick, and the build handles interrupts itself. */
     private static Slice await(Future<Slice> slice) throws IOException {
         boolean isInterrupted = false;
         try {

@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * What the first bytes of a text say of its encoding.
+ * The encoding detected from the first bytes of a text.
  *
- * @param length bytes of the byte order mark, which are no text
+ * @param length length of the byte order mark, which is not part of the text
  */
 record TextMark(Charset encoding, int length) {
     static final int BYTES_MAX = 4;
@@ -33,7 +33,7 @@ record TextMark(Charset encoding, int length) {
         return ofZeros(first);
     }
 
-    /** Text that begins with two letters of ASCII shows UTF-16 without a mark, too. */
+    /** Detects UTF-16 without a byte order mark if the text begins with two ASCII characters. */
     private static Optional<TextMark> ofZeros(byte[] first) {
         if (first.length < BYTES_MAX) {
             return Optional.empty();

@@ -6,9 +6,9 @@ import dev.sluice.common.data.StoredValue;
 import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
-/** A time to live as inputs have it: whole seconds, nothing or 0 for none. Programs also write 86400.0 or 8.64E+04 for them. */
+/** Parses an input TTL: whole seconds, with empty or 0 for no expiry. Forms such as 86400.0 and 8.64E+04 are accepted. */
 public final class Ttl {
-    /** A thousand or a one, depending on where it was written. */
+    /** Ambiguous: depending on the locale, 1.000 is a thousand or one. */
     private static final Pattern THOUSANDS = Pattern.compile("[0-9]{1,3}([.,][0-9]{3})+");
 
     private Ttl() {}
@@ -25,7 +25,7 @@ public final class Ttl {
         }
     }
 
-    /** When a row with that time to live expires, as values have it. */
+    /** Converts a TTL to the expiry timestamp stored in values. */
     public static int expireTs(long line, long ttlSeconds, long nowWallMs) throws BadRowException {
         if (ttlSeconds == 0) {
             return StoredValue.NEVER;

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Finds what people and database tools put between the header and the rows: units such as {@code -,,$}, or lines such as
- * {@code -----,---}. A row of a clean file is never taken for it: the hash key must be a hyphen or the like where all others have a
- * letter or a digit, and another column must have something that is none of its numbers.
+ * Detects a non-data row directly below the header: units such as {@code -,,$}, or a ruler such as {@code -----,---}. To avoid false
+ * positives, its hash key must be punctuation while all other rows have a letter or digit there, and a units row must also have a
+ * non-numeric field in a numeric column.
  */
 final class UnitsRow {
     private static final Pattern NO_KEY = Pattern.compile("[-–—=+:#./()\\[\\]]*");
@@ -20,9 +20,9 @@ final class UnitsRow {
     private UnitsRow() {}
 
     /**
-     * The line on which it is, or 0.
+     * Returns the line number of such a row, or 0 if there is none.
      *
-     * @param below what is below the header
+     * @param below the sample rows below the header
      */
     static long line(List<SampleRow> below, ColumnPlaces places) {
         List<SampleRow> rows = below.stream().filter(row -> !row.isBlank()).toList();

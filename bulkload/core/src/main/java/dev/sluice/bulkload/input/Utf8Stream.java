@@ -12,8 +12,8 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Text of another encoding as UTF-8. What is no text in that encoding becomes {@link #NO_TEXT}, a byte that UTF-8 never has, so that
- * whoever splits the text can tell where it was.
+ * Transcodes a stream to UTF-8. Invalid input becomes {@link #NO_TEXT}, a byte that never occurs in UTF-8, so that the parser can report
+ * the line on which it occurred.
  */
 final class Utf8Stream extends InputStream {
     static final byte NO_TEXT = (byte) 0xff;
@@ -77,7 +77,7 @@ final class Utf8Stream extends InputStream {
         characters.clear();
         CoderResult result = decoder.decode(source, characters, isEnded);
         characters.flip();
-        // Decoders give whole characters only, so there is nothing here that UTF-8 does not have.
+        // Decoders emit only complete characters, so encoding to UTF-8 cannot fail.
         encoder.reset().encode(characters, target, true);
         if (result.isError()) {
             source.position(source.position() + result.length());

@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Looks for bytes eight at a time. */
+/** Searches byte arrays eight bytes at a time. */
 final class WordSearch {
     private static final VarHandle WORD = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final long ONES = 0x0101010101010101L;
@@ -12,14 +12,14 @@ final class WordSearch {
 
     private WordSearch() {}
 
-    /** Place of the first byte from there on that is one of the two, or {@code to}. */
+    /** Returns the index of the first byte in the range that equals either byte, or {@code to}. */
     static int indexOfEither(byte one, byte other, byte[] bytes, int from, int to) {
         long ones = ONES * (one & 0xff);
         long others = ONES * (other & 0xff);
         int at = from;
         for (; at <= to - Long.BYTES; at += Long.BYTES) {
             long word = (long) WORD.get(bytes, at);
-            // The lowest high bit that is set belongs to the first byte that is the same; those above it may be wrong.
+            // The lowest set high bit marks the first match. Higher bits may be false positives.
             long found = zeros(word ^ ones) | zeros(word ^ others);
             if (found != 0) {
                 return at + (Long.numberOfTrailingZeros(found) >>> 3);
@@ -31,7 +31,7 @@ final class WordSearch {
         return at;
     }
 
-    /** Place of the first byte from there on that is not ASCII, or {@code to}. */
+    /** Returns the index of the first non-ASCII byte in the range, or {@code to}. */
     static int indexOfNonAscii(byte[] bytes, int from, int to) {
         int at = from;
         while (at <= to - Long.BYTES && ((long) WORD.get(bytes, at) & HIGH_BITS) == 0) {

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A backup of a table that Pegasus made: for each partition the files of a RocksDB checkpoint of one replica.
+ * A Pegasus backup of a table: for each partition, the files of one replica's RocksDB checkpoint.
  *
  * <pre>
  *   &lt;directory&gt;/meta/app_metadata
- *   &lt;directory&gt;/&lt;partition&gt;/current_checkpoint          the name of the directory beside it that counts
- *   &lt;directory&gt;/&lt;partition&gt;/chkpt_…/backup_metadata     names, sizes and MD5 of the files there
+ *   &lt;directory&gt;/&lt;partition&gt;/current_checkpoint          the name of the current checkpoint directory
+ *   &lt;directory&gt;/&lt;partition&gt;/chkpt_…/backup_metadata     names, sizes and MD5 of the checkpoint's files
  * </pre>
  *
  * @param directory {@code …/<backup id>/<app name>_<app id>}

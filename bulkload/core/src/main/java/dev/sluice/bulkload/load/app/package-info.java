@@ -1,11 +1,11 @@
 /**
- * Decides what becomes of an app's load, at the meta leader.
+ * The meta leader's state machine for an app's load.
  *
- * <p>A command, or what the replicas report, goes into an {@link dev.sluice.bulkload.load.app.AppLoad}; {@link
- * dev.sluice.bulkload.load.app.LoadChange}s to be journaled come out, and only replaying them changes it. {@link
- * dev.sluice.bulkload.load.app.LoadReports} has what was heard of the replicas, {@link dev.sluice.bulkload.load.app.PublishTurns} says
- * which partitions publish first, and {@link dev.sluice.bulkload.load.app.LoadQuery} what operators read. {@code
- * transitions-app.txt} and {@code transitions-partition.txt} have every event in every phase. In short, from one phase to another by:
+ * <p>Start with {@link dev.sluice.bulkload.load.app.AppLoad}. It turns commands and reports into {@link
+ * dev.sluice.bulkload.load.app.LoadChange}s, which take effect only when they are journaled and replayed. {@link
+ * dev.sluice.bulkload.load.app.LoadReports} holds the replicas' reports, {@link dev.sluice.bulkload.load.app.PublishTurns} limits
+ * concurrent publishes, and {@link dev.sluice.bulkload.load.app.LoadQuery} answers status queries. {@code transitions-app.txt} and {@code
+ * transitions-partition.txt} list every event in every phase. In summary (from, to, events):
  *
  * <pre>
  * Downloading Pausing     PAUSE

@@ -1,10 +1,10 @@
 /**
- * Decides what a primary does for its group in a load: who reads from whom, when the publish is proposed, and who can be done
- * without.
+ * The primary's state machine for its group in a load. It builds the relay chain, proposes the publish, and decides which failed members
+ * can be dropped.
  *
- * <p>{@link dev.sluice.bulkload.load.group.GroupLoad} takes an event and returns a {@link
- * dev.sluice.bulkload.load.group.GroupStep}: the next value, and the effects that a driver performs. {@code transitions-group.txt}
- * has every event in every phase. In short, from one phase to another by:
+ * <p>Start with {@link dev.sluice.bulkload.load.group.GroupLoad}. It takes an event and returns a {@link
+ * dev.sluice.bulkload.load.group.GroupStep}: the next state and the effects for the driver. {@code transitions-group.txt} lists every event
+ * in every phase. In summary (from, to, events):
  *
  * <pre>
  * UNTOLD      GATHERING   order
@@ -14,7 +14,7 @@
  * PROPOSING   UNTOLD      ballot
  * </pre>
  *
- * <p>What the leader wants is repeated to a member until it is there. Which goals are reached in which phase of a member:
+ * <p>An order is resent to a member until the member reaches its goal. Each member phase satisfies these goals:
  *
  * <pre>
  * NONE        CLEAN_UP

@@ -1,13 +1,13 @@
 /**
- * Decides what one replica does in a load.
+ * The state machine of a single replica in a load.
  *
- * <p>{@link dev.sluice.bulkload.load.member.MemberLoad} takes an event and returns an {@link
- * dev.sluice.bulkload.load.member.Outcome}: the next value, and the effects that a driver performs. How far the replica is with
- * its load is a {@link dev.sluice.bulkload.load.member.MemberState}. {@link dev.sluice.bulkload.load.member.StagingRules} says what is
- * done to its files, {@link dev.sluice.bulkload.load.member.Failures} when it tries again. {@code transitions-member.txt} has every event in every
- * state of it.
+ * <p>Start with {@link dev.sluice.bulkload.load.member.MemberLoad}. It takes an event and returns an {@link
+ * dev.sluice.bulkload.load.member.Outcome}: the next state and the effects for the driver. {@link
+ * dev.sluice.bulkload.load.member.MemberState} is the replica's progress, {@link dev.sluice.bulkload.load.member.StagingRules} decides how
+ * its files are processed, and {@link dev.sluice.bulkload.load.member.Failures} computes the retry backoff. {@code transitions-member.txt}
+ * lists every event in every state.
  *
- * <p>From one state to another, by an order of the leader, or by what became of the work:
+ * <p>Summary of the transitions caused by orders and by background work (from, to, events):
  *
  * <pre>
  * Idle        Waiting     order

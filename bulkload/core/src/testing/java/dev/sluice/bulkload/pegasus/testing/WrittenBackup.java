@@ -22,11 +22,11 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * A backup with the files that Pegasus writes.
+ * Writes a test backup in Pegasus' format.
  *
- * @param table its directory, {@code …/<backup id>/<app name>_<app id>}
- * @param temporary for the databases that it is made of
- * @param expiryNow seconds since 2016 from which times to live count
+ * @param table the backup's directory, {@code …/<backup id>/<app name>_<app id>}
+ * @param temporary directory for the source databases
+ * @param expiryNow the time from which TTLs are computed, in seconds since 2016
  */
 public record WrittenBackup(Path table, Path temporary, int expiryNow) {
     public static final List<String> NAMES = List.of("ada", "bob", "eve", "joe", "kim", "lea", "max", "zoe");
@@ -40,7 +40,7 @@ public record WrittenBackup(Path table, Path temporary, int expiryNow) {
         Files.writeString(file, content);
     }
 
-    /** Writes it: a table 'orders' with a row for each of {@link #NAMES}, and some whose time is limited. */
+    /** Writes a table 'orders' with a row for each of {@link #NAMES}, and some rows with a TTL. */
     public void write(ValueFormat format, int partitions) throws IOException, RocksDBException {
         writeText(
                 table.resolve("meta/app_metadata"),
@@ -68,7 +68,7 @@ public record WrittenBackup(Path table, Path temporary, int expiryNow) {
                         handles)) {
             ColumnFamilyHandle data = handles.get(0);
             db.put(data, new byte[0], format.of(0, 0, new byte[0]));
-            // Of both partitions, as after a split: one half of the rows belongs to the other.
+            // Every partition gets all rows, as after a split, when half of them belong to the other partition.
             String value = "as partition " + partition + " has it";
             for (String name : NAMES) {
                 db.put(data, key(name), format.of(StoredValue.NEVER, 77, (name + " " + value).getBytes(UTF_8)));

@@ -1,4 +1,4 @@
-/** Backups as Pegasus makes them, for tests. */
+/** Creates Pegasus backups for tests. See {@link dev.sluice.bulkload.pegasus.testing.WrittenBackup}. */
 @NullMarked
 package dev.sluice.bulkload.pegasus.testing;
 

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Any store, which fails as often and in the way that a test asks for. Safe for use by several threads. */
+/** A store decorator that injects the faults that a test requests. Thread-safe. */
 public final class FaultyBlockStore implements BlockStore {
     private final BlockStore store;
     private final Map<String, Deque<StoreFault>> faults = new HashMap<>();
@@ -22,7 +22,7 @@ public final class FaultyBlockStore implements BlockStore {
     private Change change = (what, path) -> {};
     private Change answer = (what, path) -> {};
 
-    /** Hears of a change, and lets the call fail by throwing. */
+    /** A hook for store modifications. Throwing fails the call. */
     public interface Change {
         void onChange(String what, String path) throws BlockStoreException;
     }
@@ -31,23 +31,23 @@ public final class FaultyBlockStore implements BlockStore {
         this.store = store;
     }
 
-    /** Lets the next reads of that file fail, one for each fault, in order. */
+    /** Makes the next reads of the file fail, one per fault, in order. */
     public synchronized FaultyBlockStore failReads(String path, StoreFault... next) {
         faults.computeIfAbsent(path, ignored -> new ArrayDeque<>()).addAll(List.of(next));
         return this;
     }
 
-    /** Lets a directory be listed as it is now, whatever becomes of it. */
+    /** Freezes the directory's listing at its current content. */
     public synchronized void staleList(String directory) throws BlockStoreException {
         oldLists.put(directory, store.list(directory));
     }
 
-    /** Asks after every change: one that throws loses the answer. */
+    /** Sets the hook that runs after every modification. Throwing simulates a lost response. */
     public synchronized void onAnswer(Change asked) {
         answer = asked;
     }
 
-    /** Asks before every change: one that throws prevents it. */
+    /** Sets the hook that runs before every modification. Throwing prevents the modification. */
     public synchronized void onChange(Change asked) {
         change = asked;
     }
@@ -118,7 +118,7 @@ public final class FaultyBlockStore implements BlockStore {
 
     @Override
     public Optional<Path> localFile(String path) {
-        // Whoever reads the file itself would find no fault.
+        // Direct access to the local file would bypass the injected faults.
         return Optional.empty();
     }
 

@@ -6,14 +6,14 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** An answer of a store in whose middle something goes wrong. */
+/** A store response that fails halfway through. */
 final class FaultyStream extends FilterInputStream {
     private final String path;
     private final StoreFault fault;
     private final long faultAt;
     private long given;
 
-    /** @param length bytes of the whole answer */
+    /** @param length size of the whole response */
     FaultyStream(InputStream in, String path, long length, StoreFault fault) {
         super(in);
         this.path = path;
@@ -21,7 +21,7 @@ final class FaultyStream extends FilterInputStream {
         this.faultAt = length / 2;
     }
 
-    /** What goes wrong before there is an answer. */
+    /** Throws the faults that occur before the response starts. */
     static void throwAtOnce(String path, StoreFault fault) throws BlockStoreException {
         switch (fault) {
             case TIME_OUT -> throw new BlockStoreException(Kind.TRANSIENT, path + ": no answer in time");
@@ -29,7 +29,7 @@ final class FaultyStream extends FilterInputStream {
             case NOT_FOUND_AFTER_LIST -> throw new BlockStoreException(Kind.NOT_FOUND, path + ": no such file");
             case DENIED -> throw new BlockStoreException(Kind.PERMANENT, path + ": permission denied");
             case RESET, SHORT_READ, FLIPPED_BIT -> {
-                // These begin like a good answer.
+                // These faults occur in the middle of the response.
             }
         }
     }

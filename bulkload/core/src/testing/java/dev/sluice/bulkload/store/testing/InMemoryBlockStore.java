@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A store in memory. It counts the bytes that were read, and fails as often and in the way that a test asks for. */
+/** An in-memory store that counts the bytes read and injects the faults that a test requests. */
 public final class InMemoryBlockStore implements BlockStore {
     private final NavigableMap<String, byte[]> files = new TreeMap<>();
     private final Map<String, Deque<StoreFault>> faults = new HashMap<>();
@@ -39,13 +39,13 @@ public final class InMemoryBlockStore implements BlockStore {
         }
     }
 
-    /** Lets the next reads of that file fail, one for each fault, in order. */
+    /** Makes the next reads of the file fail, one per fault, in order. */
     public synchronized InMemoryBlockStore failReads(String path, StoreFault... next) {
         faults.computeIfAbsent(spelled(path), ignored -> new ArrayDeque<>()).addAll(List.of(next));
         return this;
     }
 
-    /** A copy of what a file holds, past all faults. */
+    /** Returns a copy of a file's content, bypassing the injected faults. */
     public synchronized byte[] content(String path) {
         byte[] content = files.get(spelled(path));
         if (content == null) {
@@ -54,7 +54,7 @@ public final class InMemoryBlockStore implements BlockStore {
         return content.clone();
     }
 
-    /** Bytes of that file that were handed out so far. */
+    /** The bytes read from the file so far. */
     public synchronized long bytesRead(String path) {
         return bytesRead.getOrDefault(spelled(path), 0L);
     }
@@ -134,7 +134,7 @@ public final class InMemoryBlockStore implements BlockStore {
         files.remove(checked(path));
     }
 
-    /** From now on the store says of every file that it lies there. */
+    /** Makes the store report this local path for every file. */
     public synchronized void localFile(Path where) {
         localFile = Optional.of(where);
     }
@@ -151,7 +151,7 @@ public final class InMemoryBlockStore implements BlockStore {
 
     @Override
     public void close() {
-        // A store that is gone after a restart would be no store.
+        // Keep the content: a store outlives the restarts of its clients.
     }
 
     private byte[] require(String key) throws BlockStoreException {

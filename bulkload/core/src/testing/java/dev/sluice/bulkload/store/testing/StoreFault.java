@@ -1,19 +1,19 @@
 package dev.sluice.bulkload.store.testing;
 
-/** What can go wrong with one read of a file. */
+/** A fault to inject into one read of a file. */
 public enum StoreFault {
-    /** No answer in time. */
+    /** The request times out. */
     TIME_OUT,
-    /** The store asks to be asked less often. */
+    /** The store throttles the request. */
     THROTTLED,
     /** The file is listed, and is not found when it is read. */
     NOT_FOUND_AFTER_LIST,
-    /** The connection is reset in the middle of the answer. */
+    /** The connection is reset in the middle of the response. */
     RESET,
-    /** The answer ends early, as if it were complete. */
+    /** The response ends early without an error. */
     SHORT_READ,
-    /** One bit of the answer is wrong. */
+    /** One bit of the response is flipped. */
     FLIPPED_BIT,
-    /** The store refuses, and will refuse again. */
+    /** Access is denied, which is a permanent failure. */
     DENIED
 }

@@ -1,6 +1,4 @@
-/**
- * A store in memory that fails on request.
- */
+/** Fault-injecting block stores for tests. Start with {@link dev.sluice.bulkload.store.testing.InMemoryBlockStore}. */
 @NullMarked
 package dev.sluice.bulkload.store.testing;
 
