@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checkpoints of which only what has changed is written; S1.5. */
+/** S1.5: incremental checkpoints, which write only the changed rows. */
 final class LayersTest {
     private static final HexFormat HEX = HexFormat.of();
 
@@ -60,7 +60,7 @@ final class LayersTest {
     private final Clock clock = new SystemClock();
     private final StopSignal stop = new StopSignal();
     private final Patience patience = new Patience(0, ms -> {});
-    /** Rows as the partition has them now, in hex, whose order is the same. */
+    /** The partition's current rows, in hex, which sorts like the bytes. */
     private final TreeMap<String, String> rows = new TreeMap<>();
 
     private final AtomicLong takenOver = new AtomicLong();
@@ -86,7 +86,7 @@ final class LayersTest {
         }
     }
 
-    /** Writes what the partition has; {@code parent} 0: all of it. */
+    /** Writes a checkpoint of the partition; {@code parent} 0 makes it a full checkpoint. */
     private Manifest save(long epoch, long parent) throws Exception {
         Optional<PartitionUpload.Parent> from = parent == 0
                 ? Optional.empty()
@@ -108,7 +108,7 @@ final class LayersTest {
         }
     }
 
-    /** What is read of a set, after the checks of a load. */
+    /** Verifies a set as a load would, and returns its rows. */
     private Map<String, String> read(FileSetLocation location) throws Exception {
         FileSetSource source = new FileSetSource(store, location);
         Manifest manifest = source.readAll().manifests().get(0);
@@ -143,7 +143,7 @@ final class LayersTest {
         return files.stream().mapToLong(SstFile::size).sum();
     }
 
-    /** Whatever changes, each checkpoint has the rows of its moment, also when others are gone. */
+    /** Under random changes, each checkpoint has the rows as of its time, even after other checkpoints are deleted. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void eachCheckpointHasTheRowsOfItsMoment(int seed) throws Exception {
@@ -264,7 +264,7 @@ final class LayersTest {
                 .isEqualTo(full.files().stream().map(SstFile::md5).toList());
     }
 
-    /** Many small changes come together as one layer again. */
+    /** Many small layers are merged into one. */
     @Test
     void thereAreNeverManyLayers() throws Exception {
         fill(1_000, 100);

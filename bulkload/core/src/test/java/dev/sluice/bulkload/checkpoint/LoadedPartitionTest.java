@@ -46,7 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** S1.5, S1.10: a checkpoint takes over the files of a set that was loaded, and needs nothing of that set afterwards. */
+/** S1.5, S1.10: a checkpoint reuses the files of a loaded set, and does not depend on that set afterwards. */
 final class LoadedPartitionTest {
     private static final FileSetLocation LOADED = new FileSetLocation("sets", "c", "users");
     private static final int ROWS = 300;

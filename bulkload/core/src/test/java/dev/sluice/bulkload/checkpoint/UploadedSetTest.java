@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A set whose partitions are written by several, and where it is found. */
+/** Completing and finding a set whose partitions have several writers. */
 final class UploadedSetTest {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final FileSetLocation LOCATION = CheckpointDirectory.location("backups", 7, "users");
@@ -66,7 +66,7 @@ final class UploadedSetTest {
         assertThat(read.manifests().stream().map(Manifest::digest)).isEqualTo(digests);
     }
 
-    /** Two leaders may do so at once, and know of different writers. */
+    /** Two meta leaders may complete it concurrently, each with manifests from different writers. */
     @Test
     void whoCompletesItSecondGetsWhatIsThere() throws Exception {
         List<String> first = List.of(write(0, "a"), write(1, "b"));

@@ -65,7 +65,7 @@ class FileSetResharderTest {
         assertThat(directory.resolve("temporary")).isEmptyDirectory();
     }
 
-    /** From a store that is not on this machine, and into one. */
+    /** Both the source and the target are in a remote store. */
     @Test
     void filesOfAFarStoreAreCopiedAndTheCopiesGoAgain() throws Exception {
         List<Row> rows = rows(100);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** B.13: what the description of a set may say. */
+/** B.13: parsing and validation of a set's description. */
 class BulkLoadInfoTest {
     private static final String PATH = "r/c/a/bulk_load_info";
 

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Sets that were written once are read for ever: one pair of files for each version of the format. */
+/** Existing sets must stay readable. There is one pair of golden files per format version. */
 class GoldenFormatTest {
     private static final String PUBLIC_KEY = "MCowBQYDK2VwAyEAM6764LLBh1dK1YpBAtgveIV+aKrbdFZD7QbTOKyOfmQ=";
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** B.13, B.14, B.23: what a manifest may say. */
+/** B.13, B.14, B.23: parsing and validation of manifests. */
 class ManifestTest {
     private static final String PATH = "r/c/a/0/bulk_load_metadata";
     private static final String MD5 = "9e107d9d372bb6826bd81d3542a419d6";
@@ -49,7 +49,7 @@ class ManifestTest {
         assertThat(other.digest()).isNotEqualTo(same.digest());
     }
 
-    /** What knows no layers reads the files only: it takes a set with one, and finds that another was described if there are more. */
+    /** A reader that knows no layers sees only the files. It accepts one layer, and finds a digest mismatch if there are more. */
     @Test
     void anOlderReaderTakesOneLayerAndRefusesSeveral() throws Exception {
         SstFile one = new SstFile(new SstFileName("1"), 1, MD5);
@@ -130,7 +130,8 @@ class ManifestTest {
                 .collect(Collectors.joining(",", "{\"files\":[", ""));
 
         assertThat(parse(most + "],\"file_total_size\":0}").files()).hasSize(Manifest.FILES_MAX);
-        // The input is cut off after the first entry too many, which the parser must not come to see.
+        // The input is truncated after the first excess entry, and the parser must fail before it reaches the
+        // truncation.
         assertThatThrownBy(() -> parse(most + ",{}"))
                 .hasMessageEndingWith("files: more than the limit of 100000 files for one partition");
     }

@@ -57,7 +57,7 @@ class SetSignatureTest {
         SetSignature.requireSigned(PATH, signed, SetSignature.parsePublicKey(word));
     }
 
-    /** A key is not told in an error, not even a broken one. */
+    /** An error message never reveals a key, not even an invalid one. */
     @Test
     void whatIsNoKeyIsRefusedWithoutItsContent() throws Exception {
         Path file = Files.writeString(directory.resolve("key.pem"), "secret");

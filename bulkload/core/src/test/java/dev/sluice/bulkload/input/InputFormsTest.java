@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tukaani.xz.LZMA2Options;
 import org.tukaani.xz.XZOutputStream;
 
-/** The same four rows in the forms that people, spreadsheets and databases give a file, and what is said of those that cannot be read. */
+/** The same four rows in the formats that people, spreadsheets and databases produce, and the errors for unreadable inputs. */
 class InputFormsTest {
     private static final List<String> ROWS =
             List.of("ada|city|Zürich|0", "ada|note|says \"hi\", twice|0", "bob||plain|86400", "čeněk|city|Brno; CZ|0");
@@ -74,8 +74,8 @@ class InputFormsTest {
             """;
 
     /**
-     * @param files by their names; several are a directory
-     * @param expected rows, or parts of what is said
+     * @param files contents by file name; several files form a directory
+     * @param expected the rows, or fragments of the error message
      */
     private record Form(
             String about,
@@ -487,7 +487,7 @@ class InputFormsTest {
         return new String(bytes, UTF_8);
     }
 
-    /** What a clean file without a header means does not depend on other characters in it. */
+    /** Other punctuation inside fields does not change how a well-formed headerless file is parsed. */
     @Test
     void listsInFieldsAreNoColumns(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("a.csv"), "u1,0.5;0.25\nu2,1;2\n");
@@ -503,7 +503,7 @@ class InputFormsTest {
         assertThat(rows(file, read("", "", ""))).containsExactly("0.00000001|-0.0|1e3|0", "17||2.50|0");
     }
 
-    /** Databases write that for nothing, without quotes. */
+    /** Databases write this marker, unquoted, for null. */
     @Test
     void nothingIsNotTakenForText(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("a.csv"), "hash_key,value\n\\N,1\n");
@@ -581,7 +581,7 @@ class InputFormsTest {
                 .doesNotContain("Feature", "jackson", "[");
     }
 
-    /** Counted columns have no names by which a header could be told from a row. */
+    /** Columns selected by number have no names that would distinguish a header from a row. */
     @Test
     void countedColumnsLeaveOpenWhereAFileBegins(@TempDir Path directory) throws Exception {
         Path first = Files.writeString(directory.resolve("jan"), "id,total\na,1\n");

@@ -77,7 +77,7 @@ class PackingTest {
                 .hasMessageContaining("a.csv.gz: is packed more than 2 times: unpack it");
     }
 
-    /** Each would be taken for a text in another encoding, or with a strange header. */
+    /** Each would otherwise be misread as text in another encoding or with an odd header. */
     @ParameterizedTest
     @CsvSource({
         "a.zip, 0, 504b0304, save the sheet as CSV",

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is no page is left to whoever reads the rows. */
+/** Invalid page data is left for the row reader to report. */
 class ParquetPagesTest {
     @TempDir
     Path directory;

@@ -172,7 +172,7 @@ class RowFormatTest {
                         "z|||0");
     }
 
-    /** The first row is longer than what is looked at to find the columns. */
+    /** The first row is longer than the sample used to detect the columns. */
     @Test
     void aQuoteThatIsNotClosedForMegabytesCostsOnlyItsLine() throws Exception {
         StringBuilder content = new StringBuilder("\"x,b,c,1\n");
@@ -190,7 +190,7 @@ class RowFormatTest {
         assertThat(read(RowFormat.CSV, packed.toByteArray(), ALL, false)).isEqualTo(found);
     }
 
-    /** Some fit into the largest row, and some do not. */
+    /** The text between the quotes fits the maximum row size in one case and exceeds it in the other. */
     @ParameterizedTest
     @ValueSource(ints = {200, RecordReader.RECORD_BYTES_MAX / 8 + 1000})
     void goodRowsAreNotLostBetweenTwoQuotesThatAreSlips(int rows) throws Exception {
@@ -227,7 +227,7 @@ class RowFormatTest {
                 .containsExactly("a||b|0", "c||" + list + "|0");
     }
 
-    /** Rows may stand in the text of a row. */
+    /** A quoted field may contain lines that look like rows. */
     @Test
     void theInsideOfARowThatIsTooLongIsNoRow() throws Exception {
         int lines = RecordReader.RECORD_BYTES_MAX / 8 + 1000;

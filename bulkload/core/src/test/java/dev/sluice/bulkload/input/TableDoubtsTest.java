@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a table seems to say and may not mean: the line and the option are named, and what is clean stays as it is. */
+/** Ambiguous tables are rejected with the line number and the option to set. Well-formed tables are unaffected. */
 class TableDoubtsTest {
     private static final ReadOptions USUAL = new ReadOptions(Columns.DEFAULTS, true);
     private static final ReadOptions WHOLE_ROWS = new ReadOptions(Columns.chosen(null, null, "*", null), true);
@@ -141,7 +141,7 @@ class TableDoubtsTest {
                 csv("in a name", "code ,hash_key,value\nabcde,a,x\nabcd,b ,y\n", USUAL, "a||x|0\nb ||y|0"));
     }
 
-    /** Files that were put one behind the other, or went through a program that makes two characters of each line feed. */
+    /** Concatenated files, and files that went through an LF-to-CRLF conversion. */
     static Stream<Arguments> joined() {
         String rows = "a||1|0\nb||2|0";
         return Stream.of(
@@ -152,7 +152,7 @@ class TableDoubtsTest {
                 csv("carriage returns", "hash_key,value\r\r\na,1\r\r\n\"b\",\"2\"\r\r\n", USUAL, rows));
     }
 
-    /** What cannot be read twice ends there, however much is behind it. */
+    /** A stream that cannot be reopened fails at that line, however much input follows. */
     @Test
     void aQuoteThatIsNeverClosedIsNamedByItsLine() {
         String start = "value,hash_key\n1,a\n\"two\nlines\",\"open\n";

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever reads a table in slices finds the same rows and faults as who reads line after line. */
+/** Parallel slice parsing yields the same rows and errors as line-by-line parsing. */
 class TableSlicesTest {
     private static final long NOW_WALL_MS = 1_800_000_000_000L;
     private static final int ROW_BYTES_MAX = 3000;
@@ -104,7 +104,7 @@ class TableSlicesTest {
         assertThat(rowsOfBlocks).isGreaterThan(5_000);
     }
 
-    /** To open it once more would wait for another writer. */
+    /** Reopening the pipe would block until another writer appears. */
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void aPipeIsReadOnce() throws Exception {
@@ -190,7 +190,7 @@ class TableSlicesTest {
         return (hasEnd ? whole : whole.stripTrailing()).getBytes(random.nextInt(10) == 0 ? ISO_8859_1 : UTF_8);
     }
 
-    /** All rows and faults in order, and how it ended; rows that came in a block are marked. */
+    /** Returns all rows and errors in order, and the final outcome. Rows that came in a block are marked. */
     private static List<String> read(RowSource source, @Nullable BlockReading reading) {
         List<String> found = new ArrayList<>();
         try (RowSource rows = source) {

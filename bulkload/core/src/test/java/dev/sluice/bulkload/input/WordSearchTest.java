@@ -12,7 +12,7 @@ final class WordSearchTest {
         for (int round = 0; round < 20_000; round++) {
             byte[] bytes = new byte[random.nextInt(0, 40)];
             for (int i = 0; i < bytes.length; i++) {
-                // Neighbours of what is looked for, with and without the high bit, are what a word may mistake.
+                // Bytes close to the searched values, with or without the high bit, are the likely false positives.
                 bytes[i] = (byte) (random.nextInt(0, 6) == 0 ? random.nextInt(8, 12) | random.nextInt(0, 2) << 7 : 'x');
             }
             int from = random.nextInt(0, bytes.length + 1);

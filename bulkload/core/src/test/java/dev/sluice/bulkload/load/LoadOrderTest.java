@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class LoadOrderTest {
     private static final HostPort SELF = new HostPort("n1", 1);
 
-    /** Only where somebody looks at every row may a replica leave the MD5 to that. */
+    /** A replica may defer the MD5 check only if some member runs the full checks. */
     @ParameterizedTest
     @CsvSource({
         "full,     n1, full,     true",

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The pages of the packages have the tables of {@link Tables} in short: which event leads from one state to another. */
+/** Checks that the transition summaries in the package documentation match the tables of {@link Tables}. */
 class PackageTablesTest {
     private static final Path TABLES = Path.of("src/test/resources/dev/sluice/bulkload/load");
     private static final Path PACKAGES = Path.of("src/main/java/dev/sluice/bulkload/load");

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Every event in every phase, compared with the tables that a newcomer reads first. {@code -Dsluice.transitions.update=true}
- * writes them anew; the difference is what gets reviewed.
+ * Compares the result of every event in every phase with the checked-in transition tables. {@code -Dsluice.transitions.update=true}
+ * regenerates them, so that the diff can be reviewed.
  */
 public final class Tables {
     private Tables() {}

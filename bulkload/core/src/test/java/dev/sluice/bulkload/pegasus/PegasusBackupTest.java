@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Backups with the files that Pegasus writes, made here. */
+/** Reads generated backups in Pegasus' format. */
 final class PegasusBackupTest {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final int NOW = StoredValue.expiryNow(NOW_MS);

@@ -69,7 +69,7 @@ class SstRepackerTest {
         }
     }
 
-    /** Many more than may be open at once. */
+    /** Many more files than may be open at once. */
     @Test
     void filesThatFollowEachOtherMayBeAnyNumber() throws Exception {
         TreeMap<String, String> expected = new TreeMap<>();
@@ -109,7 +109,7 @@ class SstRepackerTest {
         }
     }
 
-    /** The engine takes them as they are. */
+    /** The engine then ingests the files without repacking. */
     @Test
     void tooManyFilesThatAllOverlapAreLeftAlone() throws Exception {
         List<Path> sources = new ArrayList<>();
@@ -120,7 +120,7 @@ class SstRepackerTest {
                 .isEmpty();
     }
 
-    /** The rows alone would be copied, and the delete be lost. */
+    /** Repacking would copy only the puts and lose the delete. */
     @Test
     void aFileWithADeleteIsRefused() throws Exception {
         Path file = directory.resolve("deletes.sst");

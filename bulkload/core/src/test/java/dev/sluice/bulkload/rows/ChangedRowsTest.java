@@ -15,7 +15,7 @@ final class ChangedRowsTest {
     private final Map<String, String> digests = new TreeMap<>();
     private final Map<String, String> changes = new TreeMap<>();
 
-    /** Compares rows with what was found the last time. */
+    /** Compares the rows with the digests from the previous call. */
     private void compare(String... keysAndValues) throws IOException {
         Map<String, String> before = new TreeMap<>(digests);
         changes.clear();
@@ -47,7 +47,7 @@ final class ChangedRowsTest {
         assertThat(changes).isEqualTo(Map.of("a", "gone", "b", "gone", "d", "gone", "e", "gone"));
     }
 
-    /** By the check values of both checksums: checkpoints that are stored have them. */
+    /** Uses the standard check values of both CRCs. Stored checkpoints depend on this digest. */
     @Test
     void theDigestStaysAsItIs() throws IOException {
         compare("key", "123456789");

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** B.13, B.22: files of writers that are not ours; with range deletes, or without a row, ours cannot make any. */
+/** B.13, B.22: files from other writers. Sluice's writer cannot produce range deletes or empty files. */
 class SstContentTest {
     private static final String BYTEWISE = "leveldb.BytewiseComparator";
 

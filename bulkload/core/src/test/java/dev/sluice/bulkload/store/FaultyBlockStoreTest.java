@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The wrapper that tests break stores with is a store itself as long as nothing is to fail. */
+/** The fault-injecting wrapper satisfies the store contract when no faults are configured. */
 class FaultyBlockStoreTest extends BlockStoreContract {
     @TempDir
     Path root;

@@ -17,7 +17,7 @@ import dev.sluice.common.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** B.13: what a start is told about a set that can not be read. */
+/** B.13: the errors that a start request gets for an unreadable set. */
 class FileSetSourceTest {
     private final InMemoryBlockStore store = new InMemoryBlockStore();
     private final FileSetLocation location = new FileSetLocation("root", "onebox", "temp");

@@ -19,7 +19,7 @@ class LocalBlockStoreTest extends BlockStoreContract {
         return LocalBlockStore.below(root.resolve("made/later"));
     }
 
-    /** B.13: a link is as good a way out as two dots. */
+    /** B.13: a symbolic link can escape the root just as ".." can. */
     @Test
     void aLinkThatLeadsOutOfTheRootIsRefused() throws Exception {
         Path inside = Files.createDirectory(root.resolve("inside"));

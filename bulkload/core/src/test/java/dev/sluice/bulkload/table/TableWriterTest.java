@@ -34,7 +34,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
-/** RocksDB is the judge of what is written. */
+/** Uses RocksDB as the reference to validate the written files. */
 class TableWriterTest {
     @TempDir
     Path directory;
@@ -65,7 +65,7 @@ class TableWriterTest {
         return IntStream.range(first, first + Integer.getInteger("sluice.seeds", 24));
     }
 
-    /** Two files in one cache, the second over the first; then RocksDB compacts them, which compares what they say of themselves. */
+    /** Two overlapping files share one cache. RocksDB then compacts them, which validates their table properties. */
     @ParameterizedTest
     @MethodSource("seeds")
     void everyRowIsFoundInEveryWayAndNoOther(int seed) throws Exception {

@@ -10,7 +10,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Rows of many shapes, and files of them. */
+/** Generates varied rows and SST files for tests. */
 final class Tables {
     static final int BLOCK_BYTES = 16 * 1024;
 
@@ -22,7 +22,7 @@ final class Tables {
         return new TreeMap<>(Arrays::compareUnsigned);
     }
 
-    /** Keys that begin with each other, values from empty to longer than any block, of which some can be compressed. */
+    /** Keys that are prefixes of each other, and values from empty to larger than a block, some of them compressible. */
     static NavigableMap<byte[], byte[]> rows(Random random) {
         NavigableMap<byte[], byte[]> rows = noRows();
         int valueBytes = 1 << random.nextInt(11);

@@ -169,7 +169,7 @@ class AdaptiveLimitTest {
         assertThatThrownBy(() -> new ThrottleSettings(0, true, 1, 150, 0)).hasMessageContaining("assumedQuietMicros");
     }
 
-    /** Whatever reads and transfers do, and whenever the settings change. */
+    /** Holds for any read latency, transfer volume and settings change. */
     @Property(tries = 100)
     void itIsNeverBelowTheFloorNorAboveTheMaximum(
             @ForAll long seed, @ForAll @LongRange(min = 0, max = 100) long maxMb) {
@@ -199,7 +199,7 @@ class AdaptiveLimitTest {
         }
     }
 
-    /** Reads that stay slow, whatever it does, hold a load up no longer than the floor allows. */
+    /** Permanently slow reads cannot throttle a load below the floor. */
     @Property(tries = 25)
     void everyLoadEnds(
             @ForAll @IntRange(min = 1, max = 2_000) int megabytes, @ForAll @IntRange(min = 11, max = 500) int diskMb) {
@@ -216,7 +216,7 @@ class AdaptiveLimitTest {
         assertThat(nowMs - beganMs).isLessThanOrEqualTo(megabytes * MB * 1000 / FLOOR + 2 * TICK_MS);
     }
 
-    /** Reads are slow above some rate: it stays near that rate, and seldom above. */
+    /** If reads are slow above some rate, the limit stays near that rate and rarely exceeds it. */
     @Property(tries = 10)
     void itSettlesBelowWhatReadsCanBear(@ForAll @IntRange(min = 30, max = 300) int bearableMb, @ForAll long seed) {
         Random random = new Random(seed);

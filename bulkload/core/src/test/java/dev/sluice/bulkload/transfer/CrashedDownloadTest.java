@@ -26,12 +26,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** B.8: whatever a killed process or a loss of power leaves, a final name stands for the right content and is never fetched again. */
+/** B.8: after any process kill or power loss, a file with its final name has the correct content and is never downloaded again. */
 class CrashedDownloadTest {
     private static final Path PARENT = Path.of("/data/replica");
     private static final Path DIRECTORY = PARENT.resolve("load");
 
-    // The tries share this object.
+    // The tries of a property share this test instance.
     private CrashableFileSystem files = new CrashableFileSystem();
     private InMemoryBlockStore store = new InMemoryBlockStore();
     private final Map<String, byte[]> contents = new HashMap<>();
@@ -51,11 +51,11 @@ class CrashedDownloadTest {
         for (int life = 0; life < 50 && !isComplete; life++) {
             Map<String, Long> readBefore = bytesReadOfVerified(directory, manifest);
             isComplete = live(manifest, directory, 5 + random.nextInt(60 + 10 * life));
-            // Else only the process was killed: names may be there that are not durable yet.
+            // Otherwise only the process was killed, so renames that are not yet durable survive.
             if (isComplete || random.nextBoolean()) {
                 files.crash(random);
             }
-            // It was verified before, so nobody had a reason to ask the store.
+            // Files that were already verified must not have been read from the store again.
             readBefore.forEach((name, bytes) ->
                     assertThat(store.bytesRead("p/" + name)).as(name).isEqualTo(bytes));
             for (SstFile file : directory.verified(manifest)) {
@@ -70,7 +70,7 @@ class CrashedDownloadTest {
         assertThat(directory.isComplete(manifest)).isTrue();
     }
 
-    /** Downloads until so many operations of the file system were done; true if it completed. */
+    /** Downloads until the given number of file system operations is used up. Returns true if the download completed. */
     private boolean live(Manifest manifest, StagingDirectory directory, int operations) throws Exception {
         AtomicInteger left = new AtomicInteger(operations);
         files.setFault((operation, path) -> {

@@ -49,7 +49,7 @@ class DownloaderTest {
     private final TransferThrottle throttle = TransferThrottle.unlimited(new SystemClock());
     private final List<SstFile> listed = new ArrayList<>();
     private final List<DownloadProgress> heard = Collections.synchronizedList(new ArrayList<>());
-    /** Of a disk that becomes no fuller. */
+    /** The ledger of a disk whose free space never changes. */
     private final DiskLedger ledger = new DiskLedger("disk", () -> DISK_BYTES);
 
     private Downloader downloader = downloader(0);
@@ -144,7 +144,7 @@ class DownloaderTest {
     void aFileOfTheSameFileSystemIsLinkedAndHashedIfTheOptionAllowsIt() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
         Path original = copyToDisk("1.sst", content);
-        // What another attempt left: a part, and a link that was not checked.
+        // Leftovers of an earlier attempt: a partial file and an unverified link.
         Files.createDirectories(directory().path());
         directory().prepare(manifest());
         Files.write(directory().part(new SstFileName("1.sst")), new byte[100]);
@@ -192,7 +192,7 @@ class DownloaderTest {
         assertThat(original).hasBinaryContent(content);
     }
 
-    /** A store may name a file that is on another file system, or gone since. */
+    /** The store's local path may be on another file system, or may no longer exist. */
     @Test
     void aFileThatCannotBeLinkedIsCopied() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
@@ -203,7 +203,7 @@ class DownloaderTest {
         assertThat(staged("1.sst")).hasBinaryContent(content);
     }
 
-    /** An engine that has taken a file over with one load would pass it over with the next. */
+    /** An engine that ingested this inode in an earlier load would skip it in the next. */
     @Test
     void aFileThatIsLinkedAlreadyIsCopied() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
@@ -264,7 +264,7 @@ class DownloaderTest {
         storeFile("1.sst", FILE_BYTES);
         run();
         byte[] second = storeFile("2.sst", FILE_BYTES);
-        // The manifest is another one now, so only the same one is begun again.
+        // Restore the original manifest, because files are reused only for the same manifest.
         listed.remove(1);
         downloader.close();
         downloader = downloader(0);
@@ -273,7 +273,7 @@ class DownloaderTest {
         assertThat(second).hasSize(FILE_BYTES);
     }
 
-    /** B.8: the part is hashed again, and only what is not on the disk is fetched. */
+    /** B.8: the partial file is hashed again, and only the missing bytes are downloaded. */
     @Test
     void aPartOnTheDiskIsGoneOnWith() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
@@ -284,7 +284,7 @@ class DownloaderTest {
         assertThat(store.bytesRead("p/1.sst")).isEqualTo(FILE_BYTES - 700_001);
     }
 
-    /** B.8: a process that ends anywhere loses at most its window of each file. */
+    /** B.8: a stop at any point loses at most one window of each file. */
     @Test
     void whatIsFetchedAgainAfterAStopIsAtMostTheWindow() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
@@ -308,7 +308,7 @@ class DownloaderTest {
         assertThat(store.bytesRead("p/1.sst")).isLessThanOrEqualTo(FILE_BYTES + (long) stops * WINDOW_BYTES);
     }
 
-    /** A loss of power may leave a part of the right length with the wrong bytes. */
+    /** A power loss may leave a partial file with the right length but wrong content. */
     @Test
     void aPartThatIsWrongCostsOnlyItsOwnBytes() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
@@ -390,7 +390,7 @@ class DownloaderTest {
                 run(), ErrorCode.ERR_CORRUPTION, Remedy.FIX_THE_SOURCE, "p/1.sst", "expected 4096 bytes, found 1024");
     }
 
-    /** Its MD5 is wrong here, so that it shows which of the two is compared. */
+    /** The MD5 is deliberately wrong, which shows which of the two checksums is compared. */
     @Test
     void theChecksumOfTheManifestWillDoWhereTheMd5IsComparedLater() throws Exception {
         byte[] content = storeFile("1.sst", 4096);
@@ -453,7 +453,7 @@ class DownloaderTest {
         assertThat(staged("1.sst")).hasBinaryContent(content);
     }
 
-    /** B.13: too little disk space is this node's trouble. */
+    /** B.13: a lack of disk space is a node-local failure. */
     @Test
     void aFullDiskFailsTheDownloadBeforeItBegins() throws Exception {
         downloader.close();
@@ -489,7 +489,7 @@ class DownloaderTest {
         assertThat(ledger.reservedBytes()).isZero();
     }
 
-    /** What is on the disk is not reserved any more; what a stopped download has still to fetch is. */
+    /** Downloaded bytes are no longer reserved, but the remaining bytes of a stopped download are. */
     @Test
     void aStoppedDownloadKeepsWhatItStillNeeds() throws Exception {
         storeFile("1.sst", FILE_BYTES);

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** B.8: a process that is killed in a download fetches at most 8 MiB of each file in flight again. */
+/** B.8: after a process is killed during a download, at most 8 MiB of each file in flight is downloaded again. */
 class KilledDownloadTest {
     private static final int FILE_BYTES = 48 * 1024 * 1024;
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a group that read a load from each other. */
+/** Members of a group stream a load's files from each other. */
 class RelayTest {
     private static final int FILE_BYTES = 3_000_000;
     private static final long SLOW = 400_000;
@@ -107,7 +107,7 @@ class RelayTest {
         assertThat(store.bytesRead("p/1.sst")).isEqualTo(2 * FILE_BYTES);
     }
 
-    /** As after the restart of the member that has it: it knows no checksum of the whole, so the manifest's is compared. */
+    /** As after a restart, the predecessor has no CRC32C of the file, so the manifest's MD5 is verified. */
     @Test
     void aMemberThatComesLateReadsFromAFinishedCopy() throws Exception {
         first.run();

@@ -17,7 +17,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** B.4: at most so many replicas of a node download at once, and no replica starves. */
+/** B.4: the number of concurrent downloads on a node is limited, and no replica starves. */
 class TransferSlotsTest {
     private final VirtualTime time = new VirtualTime();
     private final TransferThrottle throttle = TransferThrottle.unlimited(time);
@@ -122,7 +122,7 @@ class TransferSlotsTest {
         assertThat(granted).containsExactly("a", "b");
     }
 
-    /** B.4: nobody starves. */
+    /** B.4: no starvation. */
     @Test
     void aHigherPriorityGoesFirstAndEveryFourthSlotToWhoeverWaitsLongest() {
         TransferSlots slots = slots(0);

@@ -41,7 +41,7 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.SstFileWriter;
 
-/** B.13: what must be found before anything becomes visible. */
+/** B.13: the defects that must be detected before anything becomes visible. */
 class PartitionVerifierTest {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final byte[] VALUE = StoredValue.of(0, 0, "value".getBytes(UTF_8));
@@ -128,7 +128,7 @@ class PartitionVerifierTest {
                 .hasMessageContaining("belongs to partition 0 of 4, not to 1");
     }
 
-    /** Which only RocksDB unpacks; the first block cannot be compressed. */
+    /** Only RocksDB can decompress zstd blocks. The first block is incompressible. */
     @Test
     void rowsInBlocksOfZstdAreCheckedAsWell() throws Exception {
         Path path = directory.resolve("1.sst");
@@ -174,7 +174,7 @@ class PartitionVerifierTest {
         assertRefused("has a timetag later than today");
     }
 
-    /** The same with a small number: it would be loaded without its first 8 bytes. */
+    /** A version 0 value that starts with a small number. It would be loaded without its first 8 bytes. */
     @Test
     void aTimetagBefore2016IsFound() throws Exception {
         byte[] version0 =
@@ -201,7 +201,7 @@ class PartitionVerifierTest {
         });
     }
 
-    /** The manifest's MD5 was right when the file came, so the disk is at fault and not the set. */
+    /** The MD5 matched at download time, so the disk is at fault and not the set. */
     @Test
     void aBitThatFlipsAfterTheDownloadIsTheNodesFault() throws Exception {
         write("1.sst", rows(0, 1, 20_000));
@@ -320,7 +320,7 @@ class PartitionVerifierTest {
                 .hasMessageContaining("expected 1 bytes");
     }
 
-    /** What came right by its other checksum, and has another MD5, was never what the set says. */
+    /** A file whose CRC32C still matches but whose MD5 does not was already wrong in the set. */
     @Test
     void theMd5TellsAWrongSetFromAWrongDisk() throws Exception {
         write("1.sst", rows(0, 1, 20));

@@ -29,7 +29,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
-/** Sets as the tests read them back, and what they should hold. Bytes are compared in hex, whose order is the same. */
+/** Reads built sets back and computes their expected content. Bytes are compared in hex, which sorts the same way. */
 public final class BuiltSets {
     private BuiltSets() {}
 

@@ -71,7 +71,7 @@ class FileSetBuilderTest {
         return new FileSetBuilder(LocalBlockStore.below(root), LOCATION, options).build(rows, stop, listener);
     }
 
-    /** The result is what a map for each partition would hold, however little memory there is. */
+    /** The result matches a model of one map per partition, at any memory limit. */
     @Property(tries = 25)
     void theSetHoldsWhatANaiveModelHolds(
             @ForAll long seed, @ForAll @IntRange(min = 0, max = 4000) int count, @ForAll boolean isTiny)

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class KeySortTest {
-    /** Few letters, long beginnings that are the same, ends of zeros, and keys that come again. */
+    /** A small alphabet, long common prefixes, trailing zeros and duplicate keys. */
     @Test
     void itSortsAsAMapDoes() throws Exception {
         for (int seed = 0; seed < 300; seed++) {
@@ -37,7 +37,7 @@ final class KeySortTest {
         }
     }
 
-    /** Each key begins with the one before it, so that nearly all stay together again and again. */
+    /** Each key is a prefix of the previous key, so nearly all keys tie at every recursion level. */
     @Test
     void keysThatBeginWithEachOtherDoNotGoDeep() throws Exception {
         SortBuffer buffer = new SortBuffer(1, 100_000_000);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The memory option is kept: a process with little more heap than that builds a set many times larger. */
+/** The memory limit holds: a process with only slightly more heap builds a set many times larger. */
 class MemoryLimitTest {
     private static final int ROWS = 400_000;
     private static final int VALUE_BYTES = 200;

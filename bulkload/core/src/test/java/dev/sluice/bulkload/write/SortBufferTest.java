@@ -15,7 +15,7 @@ class SortBufferTest {
                 rows++;
                 assertThat(buffer.bytes()).isLessThanOrEqualTo(limit);
             }
-            // What it counts is not far from what the rows need.
+            // The accounted memory is reasonably close to what the rows need.
             assertThat(rows * 60L).isGreaterThan(limit / 4);
             buffer.release();
             assertThat(buffer.bytes()).isZero();
@@ -29,7 +29,7 @@ class SortBufferTest {
         SortBuffer buffer = new SortBuffer(4, 200_000);
         int[] rowsOfRounds = new int[6];
         for (int round = 0; round < rowsOfRounds.length; round++) {
-            // Small rows need more room for their places, large ones for their bytes.
+            // Small rows need more memory for references, and large rows more for data.
             byte[] value = new byte[round % 2 == 0 ? 3000 : 1];
             while (buffer.add(rowsOfRounds[round] % 4, new byte[] {1, 2}, value)) {
                 rowsOfRounds[round]++;

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A reader finds the old set or the new one, whole, whenever and however a build over an old set ends. */
+/** However a rebuild over an existing set ends, a reader finds either the complete old set or the complete new set. */
 class StoppedRebuildTest {
     private static final int PARTITIONS = 3;
     private static final FileSetLocation LOCATION = new FileSetLocation("sets", "c", "app");
@@ -53,7 +53,7 @@ class StoppedRebuildTest {
 
     private boolean saysThatItIsThere;
 
-    /** How a process ends that is killed: what it would take back stays, too. */
+    /** Simulates a killed process, which cannot roll anything back. */
     @Test
     void aRebuildThatIsKilledAtAnyStepLeavesAWholeSet() throws Exception {
         Set<String> seen = new TreeSet<>();
@@ -84,7 +84,7 @@ class StoppedRebuildTest {
         assertThat(steps).isGreaterThan(2 * PARTITIONS);
     }
 
-    /** A store that fails once: what was there is there again, or the new set is. */
+    /** After a single store failure, either the old set or the new set is intact. */
     @Test
     void aRebuildThatFailsAtAnyStepLeavesAWholeSet() throws Exception {
         for (boolean isDoneAllTheSame : new boolean[] {false, true}) {
@@ -116,7 +116,7 @@ class StoppedRebuildTest {
         }
     }
 
-    /** It cannot be asked afterwards; what it was told by then says what can be there. */
+    /** The store stays unreachable, so the message can rely only on what had been sent before the failure. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void whoseStoreDiesIsToldWhichSetIsThereAsFarAsThatCanBeKnown(boolean replaces) throws Exception {
@@ -171,7 +171,7 @@ class StoppedRebuildTest {
         }
     }
 
-    /** Step by step, what a reader sees that begins with the description of one moment and reads on in another. */
+    /** At each step, a reader takes the description from one moment and the rest of the set from a later moment. */
     @Test
     void aReaderThatIsOvertakenByARebuildNoticesIt() throws Exception {
         InMemoryBlockStore inner = new InMemoryBlockStore();
@@ -184,7 +184,7 @@ class StoppedRebuildTest {
         assertThat(results).contains("old", "none").doesNotContain("new");
     }
 
-    /** S3 refuses to say whether a file is there to who may not list, and some may only write. */
+    /** S3 does not reveal whether a file exists to users without the list permission, and some users may only write. */
     @Test
     void whoMayOnlyWriteBuildsASetAndReplacesIt() throws Exception {
         InMemoryBlockStore inner = new InMemoryBlockStore();
@@ -309,7 +309,7 @@ class StoppedRebuildTest {
         }
     }
 
-    /** The files of a set are made on the disk of this machine, which may be full. */
+    /** A set's files are first written to the local disk, which may be full. */
     @Test
     void whoseDiskFailsIsToldThatTheOlderSetIsThere() throws Exception {
         InMemoryBlockStore store = new InMemoryBlockStore();
@@ -351,7 +351,7 @@ class StoppedRebuildTest {
         new FileSetBuilder(store, LOCATION, options).build(BuiltSets.source(rows), new StopSignal(), listener);
     }
 
-    /** Pegasus looks at the partition count of the description, and takes the manifests that are in their places. */
+    /** Pegasus checks the description's partition count, and reads the manifests at the regular paths. */
     private static String findForPegasus(InMemoryBlockStore store) {
         String info = new String(store.content(LOCATION.infoPath()), UTF_8);
         if (!info.contains("\"partition_count\":" + PARTITIONS + ",")) {
@@ -392,7 +392,7 @@ class StoppedRebuildTest {
         }
     }
 
-    /** As the leader does it: all manifests must be those of the description, and all files there. */
+    /** Reads like the meta leader: all manifests must match the description, and all files must exist. */
     private static String findWith(InMemoryBlockStore store, BulkLoadInfo info) {
         FileSetSource source = new FileSetSource(store, LOCATION);
         Set<String> values = new TreeSet<>();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the query says of the time that a load still takes. */
+/** The status query's estimate of a load's remaining time. */
 class LoadQueryTest {
     private static final Ballot BALLOT = new Ballot(1);
     private static final HostPort PRIMARY = new HostPort("10.0.0.1", 34801);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three apps on five nodes, whose members stage, publish, fail and die as chance will have it. */
+/** Three apps on five nodes, whose members randomly stage, publish, fail and die. */
 class PublishTurnsTest {
     private static final int APPS = 3;
     private static final int PARTITIONS = 8;
@@ -34,7 +34,7 @@ class PublishTurnsTest {
 
     private final List<HostPort> nodes = new ArrayList<>();
     private final List<AppLoad> loads = new ArrayList<>();
-    /** By app, from 1 up. */
+    /** Indexed by app id minus 1. */
     private final List<LoadReports> reports = new ArrayList<>();
 
     private final Map<Gpid, Map<HostPort, MemberPhase>> phases = new TreeMap<>();
@@ -77,7 +77,7 @@ class PublishTurnsTest {
                 loads, load -> reports.get(load.plan().appId() - 1), node -> !dead.contains(node), limit, nowMs);
     }
 
-    /** It is staged, but its primary may not publish before there are more members. */
+    /** The partition is staged, but its primary may not publish until it has more members. */
     @Test
     void aPartitionOfTooFewMembersTakesNoTurn() {
         addApp(1, List.of(members(1), members(1, 2), members(1, 2, 3)));
@@ -155,7 +155,7 @@ class PublishTurnsTest {
         reports.add(new LoadReports(appId));
     }
 
-    /** Most members go on; some have to stage anew, and now and then a node dies or comes back. */
+    /** Most members make progress, some must stage again, and occasionally a node dies or returns. */
     private void disturb(Random random) {
         List<Gpid> all = List.copyOf(phases.keySet());
         for (int i = 0; i < 3; i++) {
@@ -195,7 +195,7 @@ class PublishTurnsTest {
                 .members();
     }
 
-    /** What the leader has heard; before anything was heard nothing is ready. */
+    /** Judged by the reports that the leader has received. A partition without reports is not ready. */
     private boolean isReady(Gpid gpid) {
         Map<HostPort, MemberReport> heard = reports.get(gpid.appId() - 1).of(gpid.partitionIndex());
         return !isPublished(gpid)

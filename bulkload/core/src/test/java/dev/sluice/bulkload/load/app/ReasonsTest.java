@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * B.22: every reason that the query can give for a load that is not further, as {@code reasons.txt} has it; and the guide
- * for operators explains each. {@code -Dsluice.transitions.update=true} writes the file anew.
+ * B.22: checks every reason that the status query can give for a waiting load against {@code reasons.txt}, and that the operator's guide
+ * explains each. {@code -Dsluice.transitions.update=true} regenerates the file.
  */
 class ReasonsTest {
     private static final String FILE = "reasons.txt";
@@ -67,12 +67,12 @@ class ReasonsTest {
         }
     }
 
-    /** A hint is of a partition, then of its members; each part stands in the guide's table. */
+    /** A hint describes a partition and then its members. Each part must appear in the guide's table. */
     @Test
     void theGuideExplainsEveryReason() throws IOException {
         List<String> explained = wordsOfTheGuide();
         reasons().forEach((situation, hint) -> {
-            if (!situation.contains("failed") && !situation.startsWith("ended")) { // those say the error
+            if (!situation.contains("failed") && !situation.startsWith("ended")) { // these report the error instead
                 for (String part :
                         generalized(hint.replaceFirst("^1\\.\\d+: ", "")).split(", (?=host:port)", -1)) {
                     assertThat(explained)
@@ -100,14 +100,14 @@ class ReasonsTest {
         return words;
     }
 
-    /** Word for word, up to a mark of omission, with or without a progress at the end. */
+    /** Matches verbatim or up to an ellipsis, with an optional trailing percentage. */
     private static boolean says(String words, String part) {
         return words.endsWith("…")
                 ? part.startsWith(words.substring(0, words.length() - 1))
                 : part.equals(words) || part.equals(words + " N%");
     }
 
-    /** Whatever the numbers and the servers are. */
+    /** Replaces numbers and server addresses with placeholders. */
     private static String generalized(String text) {
         return text.replaceAll("10\\.0\\.0\\.\\d+:\\d+", "host:port").replaceAll("\\d+", "N");
     }
@@ -212,7 +212,7 @@ class ReasonsTest {
         return new AppLoad(plan, phase, List.of(partitions));
     }
 
-    /** The first member is as far as it can be, so that the hint speaks of the other. */
+    /** The first member has reached the goal, so the hint describes only the second. */
     private static String hintOf(AppLoad load, MemberState second) {
         MemberState first = load.phase().goal() == LoadGoal.PUBLISH
                 ? new AtRest.Published(5, 1, 40, TOTALS, false)
@@ -235,7 +235,7 @@ class ReasonsTest {
         return hint(load, heard, node -> secondIsLive || !node.equals(N2), turnHasCome, Map.of());
     }
 
-    /** The members are staged; another one has left, and may come back. */
+    /** Two members are staged. A third has left and may return. */
     private static String hintWithoutThird(AppPhase phase) {
         Map<HostPort, MemberReport> heard = Map.of(N1, report(staged()), N2, report(staged()));
         return hint(in(phase), heard, node -> true, false, Map.of(N3, 540_000L));

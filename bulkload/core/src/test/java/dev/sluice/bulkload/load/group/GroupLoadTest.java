@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When a primary proposes the publish, and whom it can do without. */
+/** When a primary proposes the publish, and which failed members it can drop. */
 class GroupLoadTest {
     private static final HostPort N1 = new HostPort("n1", 1);
     private static final HostPort N2 = new HostPort("n2", 1);
@@ -124,7 +124,7 @@ class GroupLoadTest {
                 .contains(table);
     }
 
-    /** As n1 sees it. */
+    /** The group from the perspective of n1. */
     private static GroupView view(int minReplicaCount, long published) {
         return new GroupView(
                 N1, true, true, List.of(N2, N3), List.of(), minReplicaCount, false, published, PREPARED_AT + 1);

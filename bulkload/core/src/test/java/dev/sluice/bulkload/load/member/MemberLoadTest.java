@@ -11,13 +11,13 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LoadGoal;
 import org.junit.jupiter.api.Test;
 
-/** What a replica does with an order depends on more than how far its load is. */
+/** How a replica's role and log affect the execution of an order. */
 class MemberLoadTest {
     private static final FileTotals TOTALS = new FileTotals("digest", 2, 100);
 
     private final Facts replica = new Facts();
 
-    /** Before anybody says what is wanted, least of all what is on disk is deleted. */
+    /** Before the first order arrives, nothing on disk may be deleted. */
     @Test
     void whatIsFoundOnDiskStaysUntilSomebodySaysWhatIsWanted() {
         MemberLoad load = MemberLoad.begin(MemberState.foundStaged(5, TOTALS, true), replica);
@@ -36,7 +36,7 @@ class MemberLoadTest {
         assertThat(kept.next().onViewChanged(replica).effects()).containsExactly(new Effect.Delete(5));
     }
 
-    /** What it learns from the primary may be a log that needs them. */
+    /** The log that the learner receives from the primary may need the staged files. */
     @Test
     void aLearnerKeepsStagedFilesWhenNoLoadIsSpokenOf() {
         MemberLoad load = MemberLoad.begin(MemberState.foundStaged(5, TOTALS, true), replica);
@@ -57,7 +57,7 @@ class MemberLoadTest {
         assertThat(left.effects()).containsExactly(new Effect.ReleaseSlot());
     }
 
-    /** While it is paused that makes no sense, and nobody tells it when the pause is over. */
+    /** A paused load is not retried. No event signals the end of the pause, so the replica polls. */
     @Test
     void whatFailedByTheNodeIsTriedAgainUnlessItIsPaused() {
         LoadOrder download = LoadOrder.cleanUp(5).withGoal(LoadGoal.DOWNLOAD);
@@ -80,7 +80,7 @@ class MemberLoadTest {
                 .isEmpty();
     }
 
-    /** There are no files to be checked, whoever is to run the full checks. */
+    /** A rollback has no files to verify, regardless of which member is the verifier. */
     @Test
     void aRollbackOnlyLooksForItsGeneration() {
         LoadOrder rollback = new LoadOrder(

@@ -21,10 +21,10 @@ class StagingRulesTest {
     private static final HostPort OTHER = new HostPort("n2", 1);
     private static final int FILES_MAX = 4;
 
-    /** Deletion marks are right only where nothing is below them; an engine takes few files faster than many. */
+    /** Deletion markers are safe only with no data below them, and the engine ingests few files faster than many. */
     @ParameterizedTest
     @CsvSource({
-        // mode, deletion marks, files, merged, written anew, behind as they are
+        // mode, deletion markers, files, merged, repacked, ingested behind without merging
         "MERGE,   false, 4, false, false, false",
         "MERGE,   false, 5, false, true,  false",
         "MERGE,   true,  1, true,  true,  false",
@@ -43,10 +43,10 @@ class StagingRulesTest {
         assertThat(rules.takesFilesBehind(manifest)).isEqualTo(behind);
     }
 
-    /** One member compares the MD5 for all, unless the store is not to be trusted. */
+    /** One member verifies the MD5 for the group, unless the store is untrusted. */
     @ParameterizedTest
     @CsvSource({
-        // checks, whose, signed, not while it is fetched, by this replica
+        // verify mode, verifier, signed, MD5 deferred, MD5 verified by this replica
         "full,     n1, false, true,  true",
         "full,     n2, false, true,  false",
         "full,     n1, true,  false, false",

@@ -43,11 +43,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * One load of three partitions on four nodes, driven by a seed: messages are lost, repeated and late, members come and go,
- * operators pause, restart and cancel, work ends in any order.
+ * A seeded simulation of one load of three partitions on four nodes. Messages are lost, duplicated and delayed, members join and leave,
+ * operators pause, restart and cancel, and work completes in any order.
  *
- * <p>S4.4: reports that are lost, repeated or late do no harm. B.1: nothing is applied before every member of every partition was staged at once; a canceled or failed load is
- * applied nowhere. B.22: once the disturbances end, the load ends. {@code -Dsluice.seed=…} repeats one run.
+ * <p>S4.4: lost, duplicated or late reports are harmless. B.1: nothing is applied until all members of all partitions are staged at once,
+ * and a canceled or failed load is applied nowhere. B.22: once the faults stop, the load ends. {@code -Dsluice.seed=…} repeats one run.
  */
 final class LoadSimulationTest {
     /** Decree at which a replica applies the publish. */
@@ -74,7 +74,7 @@ final class LoadSimulationTest {
             world.checkInvariants(seed);
         }
         boolean ended = !world.load.phase().isLoading();
-        // A replica that comes back after the end is told, too.
+        // A replica that returns after the load has ended also gets the cleanup order.
         for (int i = 0; i < 1000; i++) {
             world.goOn();
         }
@@ -91,7 +91,7 @@ final class LoadSimulationTest {
         }
     }
 
-    /** The cluster: a leader, and of each partition the replicas on all nodes. */
+    /** The cluster: a meta leader, and a replica of each partition on every node. */
     private static final class World {
         private final Random random;
         private final List<HostPort> nodes = new ArrayList<>();
@@ -138,7 +138,7 @@ final class LoadSimulationTest {
             return partitions.get(random.nextInt(PARTITIONS));
         }
 
-        /** Something that goes on by itself. */
+        /** Performs one random step of normal progress. */
         void goOn() {
             if (load.phase() instanceof AppPhase.Paused) {
                 operator(AppEvent.Kind.RESTART);
@@ -173,7 +173,7 @@ final class LoadSimulationTest {
                 boolean wasPublished = load.phase().isPublished();
                 load = load.replay(change);
                 if (!wasPublished && load.phase().isPublished()) {
-                    // Not a member was missing when it became visible.
+                    // Every member was staged when the load became visible.
                     assertThat(load.allStaged()).isTrue();
                     partitions.forEach(partition -> partition.members.forEach(member -> assertThat(
                                     partition.replica(member).load.state().phase())
@@ -191,7 +191,7 @@ final class LoadSimulationTest {
         }
 
         private void hear(Partition partition) {
-            // Anything said so far may come now, again or late.
+            // Any earlier report may arrive now, duplicated or late.
             if (!partition.said.isEmpty()) {
                 Said said = partition.said.get(
                         random.nextBoolean() ? partition.said.size() - 1 : random.nextInt(partition.said.size()));
@@ -232,7 +232,7 @@ final class LoadSimulationTest {
                 if (!members.contains(node)
                         && members.size() < 3
                         && load.mayBecomeMember(partition.index, node, reports)) {
-                    // It learned all that the primary has applied.
+                    // The learner has caught up with everything that the primary has applied.
                     if (partition.replica(partition.primary()).applied) {
                         partition.replica(node).learnPublish();
                     }
@@ -316,7 +316,7 @@ final class LoadSimulationTest {
             directives.clear();
         }
 
-        /** The newest reaches the primary; members and learners get one of those of this ballot, so perhaps an old one. */
+        /** The primary gets the newest directive. Members and learners get a random, possibly stale directive of this ballot. */
         void onDirective(LoadDirective directive, Random random) {
             directives.add(directive);
             take(group.onOrder(LoadWire.order(directive), view()));
@@ -426,7 +426,7 @@ final class LoadSimulationTest {
             }
         }
 
-        /** A new process: what was on its way is gone, what is on the disk is found. */
+        /** Simulates a process restart: work in flight is lost, and the state on disk is recovered. */
         void restart() {
             todo.clear();
             incarnation++;
