@@ -23,6 +23,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.BuildMeter;
 import dev.sluice.bulkload.write.BuildName;
 import dev.sluice.bulkload.write.PartitionWriter;
+import dev.sluice.bulkload.write.SetSwitch;
 import dev.sluice.bulkload.write.SetWriter;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.Clock;
@@ -35,8 +36,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads the rows of one partition as files of a set that {@link UploadedSet} completes later. Several uploads of the same partition may
- * run concurrently: their file names never collide, and the manifest digest identifies each upload's files.
+ * Uploads the rows of one partition as files of a set that {@link UploadedSet} or {@link SetSwitch} commits later. Several uploads of the
+ * same partition may run concurrently: their file names never collide, and the manifest digest identifies each upload's files.
  *
  * <p>It also writes the keys with digests of their values, from which a later incremental upload finds the changed rows.
  */
