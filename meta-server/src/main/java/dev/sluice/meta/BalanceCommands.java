@@ -8,13 +8,13 @@ import java.util.Collection;
 import java.util.function.Supplier;
 
 /**
- * The remote commands about repairs and the balancer. They hold for the server that is asked, until it ends: to hold for
- * whoever leads, they are sent to every meta server.
+ * Remote commands that control repair and the balancer. A setting applies only to the receiving server, until it stops. To survive a
+ * failover, it must be sent to every meta server.
  */
 final class BalanceCommands {
     private BalanceCommands() {}
 
-    /** Adds them. {@code moves} are those under way, from any thread. */
+    /** Registers the commands. {@code moves} supplies the moves in progress and must be thread-safe. */
     static void register(
             RemoteCommands commands, Config config, Supplier<Collection<Move>> moves, IgnoredApps ignored) {
         commands.registerNumber("meta.live_percentage", config, MetaOptions.LIVE_PERCENT_MIN)

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What operators see of partitions, and may do. */
+/** Gives the admin handlers access to partition status and replica moves by delegating to the leader's components. */
 record Care(NodeRegistry registry, Primaries primaries, Keeper keeper, Freeze freeze, AwaitedNodes awaited)
         implements PartitionCare {
     @Override

@@ -14,18 +14,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A line of the leader's log for each thing that happens to a load or a checkpoint, in the words of those who run the cluster:
- * as a warning if it did not come to its end.
- */
+/** Logs one operator-facing line on the leader for each state change of a load or an app checkpoint. Failures are logged as warnings. */
 final class EventLog implements StateListener {
-    /** The name of no class, so that these lines can be looked for. */
+    /** A fixed logger name instead of a class name, so that operators can search for these lines. */
     private static final Logger LOG = LoggerFactory.getLogger("dev.sluice.events");
 
     private final AtomicLong failedLoads = new AtomicLong();
     private boolean leads;
 
-    /** Of how many loads it has said that they failed; from any thread. */
+    /** The number of failed loads logged so far. Thread-safe. */
     long failedLoads() {
         return failedLoads.get();
     }
@@ -81,7 +78,7 @@ final class EventLog implements StateListener {
         return phase instanceof AppPhase.CleaningUp end && end.result() == BulkLoadStatus.BLS_FAILED;
     }
 
-    /** Empty for a step that is nobody's business. */
+    /** Empty for a transition that is not worth logging. */
     static String what(@Nullable AppPhase before, AppPhase now, LoadPlan plan) {
         if (before == null) {
             return plan.isRollback()

@@ -10,7 +10,7 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives the cluster its id, once, when the first leader finds that it has none. */
+/** Assigns the cluster id when the first leader finds that there is none. */
 final class Founder implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(Founder.class);
 

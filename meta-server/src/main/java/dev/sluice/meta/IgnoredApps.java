@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The apps that the balancer leaves alone, and the command that says so. Safe for use by several threads. */
+/** The apps that the balancer skips, and the remote command that edits the list. Thread-safe. */
 final class IgnoredApps {
     static final String NAME = "meta.lb.ignored_app_list";
     static final String HELP =

@@ -8,13 +8,13 @@ import dev.sluice.meta.admin.AdminOptions;
 import java.util.List;
 import java.util.Set;
 
-/** Options of a meta server that are fine each, and do not work together. */
+/** Rejects meta server options that are valid individually but conflict with each other. */
 final class MetaConflicts {
     private static final int PORT_MAX = 65_535;
 
     private MetaConflicts() {}
 
-    /** Throws {@link ConfigException} that names them. */
+    /** Throws a {@link ConfigException} that names the conflicting options. */
     static void refuse(Config config) {
         List<HostPort> servers = Addresses.of(config, MetaOptions.SERVERS);
         int offset = config.get(MetaOptions.RAFT_PORT_OFFSET);

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** What a meta server measures of its group and its nodes. A follower says what it has replayed, and 0 of nodes. */
+/** Registers the metrics of the meta group and its nodes. A follower reports its replayed state, and 0 for node counts. */
 final class MetaMeters {
     private final MetaLeader leader;
     private final NodeRegistry registry;

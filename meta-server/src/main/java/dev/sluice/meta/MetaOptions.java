@@ -8,7 +8,7 @@ import dev.sluice.meta.admin.AdminOptions;
 import dev.sluice.meta.load.LoadOptions;
 import java.util.List;
 
-/** The options of a meta server, beside those that an operator of apps needs. */
+/** The meta server's options, other than those for app administration and security. */
 public final class MetaOptions {
     private static final String META = "meta_server";
     private static final String REPLICATION = "replication";

@@ -69,7 +69,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One meta server, as {@link MetaWiring} puts it together on threads, sockets and Raft. Several may run in one process. */
+/** A meta server: runs {@link MetaWiring} on real threads, sockets and Raft. Several may run in one process. */
 public final class MetaServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetaServer.class);
 
@@ -94,7 +94,7 @@ public final class MetaServer implements AutoCloseable {
     private @Nullable StoreThreads storeThreads;
     private @Nullable BlockStores blockStores;
 
-    /** @param config with the options of {@link MetaOptions#schema} */
+    /** Creates a server from a config with the options of {@link MetaOptions#schema}. */
     public MetaServer(Config config) {
         this.config = config;
         MetaConflicts.refuse(config);
@@ -106,12 +106,12 @@ public final class MetaServer implements AutoCloseable {
         io = RpcIo.start(name + "-net", config.get(MetaOptions.NETWORK_THREADS));
         loop = new ThreadEventLoop(name);
         commandThread = CommandThreads.start(name + "-commands");
-        // Changes of the state do not wait for images.
+        // Separate threads, so that image I/O never blocks state changes.
         imageThread = Executors.newSingleThreadExecutor(new LoadThreads(name + "-images-"));
         imageReader = Executors.newSingleThreadExecutor(new LoadThreads(name + "-images-read-"));
     }
 
-    /** What the server of that configuration has, which must not run, when the others of its group are lost. */
+    /** Reads the data of a stopped server, in order to recover after the other members of its group were lost. */
     public static LastMember readAlone(Config config) throws IOException {
         HostPort self = new HostPort(config.get(MetaOptions.HOST), config.get(MetaOptions.PORT));
         return LastMember.read(
@@ -123,7 +123,7 @@ public final class MetaServer implements AutoCloseable {
                 new LocalFileSystem(), Path.of(config.get(MetaOptions.DATA_DIR)).resolve("images"), new Rests());
     }
 
-    /** Joins the group and answers clients and replica servers from here on; the leader is found in a moment. */
+    /** Joins the group and starts serving clients and replica servers. Does not wait for a leader. */
     public void start() {
         TlsPort tls = TlsPort.of(config);
         AccessRules access = AccessRules.of(config, tls);
@@ -240,19 +240,19 @@ public final class MetaServer implements AutoCloseable {
         return self;
     }
 
-    /** True while this server leads and takes commands. */
+    /** True while this server leads and accepts commands. */
     public boolean isLeading() {
         MetaLeader owner = leader;
         return owner != null && owner.holdsLease() && !owner.state().clusterId().isEmpty();
     }
 
-    /** What this server has replayed. */
+    /** The state that this server has replayed so far. */
     public MetaState state() {
         MetaLeader owner = leader;
         return owner == null ? MetaState.EMPTY : owner.state();
     }
 
-    /** Done once the server is closed; exceptionally, if it could not go on. */
+    /** Completes when the server is closed; exceptionally after a fatal error. */
     public CompletableFuture<@Nullable Void> ended() {
         return ended;
     }
@@ -266,7 +266,7 @@ public final class MetaServer implements AutoCloseable {
         end(() -> reasonOf(cause));
     }
 
-    /** This server was given up with the group that it has the journal of. */
+    /** Shuts down because this server's journal belongs to a group that has been replaced. */
     private void onReplaced(Members members, List<HostPort> group) {
         try {
             members.noteReplaced(group);
@@ -288,7 +288,7 @@ public final class MetaServer implements AutoCloseable {
         closer.start();
     }
 
-    /** The journal of a member that was removed closes itself as a broken one does. */
+    /** Distinguishes removal from the group from a journal failure, since the journal closes the same way in both cases. */
     private Throwable reasonOf(Throwable cause) {
         Entry entered = entry;
         Optional<List<HostPort>> group = entered == null ? Optional.empty() : entered.findGroupWithoutThis();
@@ -301,7 +301,7 @@ public final class MetaServer implements AutoCloseable {
         return removed;
     }
 
-    /** This server was taken out of the meta group, and has nothing to do any more. */
+    /** Signals that this server is no longer a member of the meta group and has to stop. */
     public static final class RemovedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

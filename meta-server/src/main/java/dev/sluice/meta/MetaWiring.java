@@ -84,23 +84,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a meta server together, whatever world it runs in: threads, sockets and Raft, or a simulation.
+ * Assembles the components of a meta server, either on real threads, sockets and Raft or in a simulation.
  *
  * <pre>
- *   clients ──► AdminHandlers ──► MetaLeader ──► RatisJournal
- *                                   │    ▲
- *                     committed ────┤    │ configurations
- *                                   ▼    │
- *   nodes ◄──► NodeRegistry ──────► Keeper ──► Guardian
+ *    clients ──► AdminHandlers ──► MetaLeader ──► RatisJournal
+ *                                    │    ▲
+ *                      committed ────┤    │ configurations
+ *                                    ▼    │
+ *    nodes ◄──► NodeRegistry ──────► Keeper ──► Guardian
  * </pre>
  *
- * @param loads the loads of all apps
- * @param saves the checkpoints of all apps that are being written
- * @param retention deletes checkpoints that nobody needs
- * @param ages how old the newest checkpoint of each app is
- * @param registry of the replica servers
- * @param care what is known of partitions
- * @param restart what a restart of this server would have to read
+ * @param loads drives the loads of all apps
+ * @param saves drives the app checkpoints in progress
+ * @param retention deletes expired app checkpoints
+ * @param ages the age of each app's newest checkpoint
+ * @param registry tracks the replica servers
+ * @param care the status of partitions
+ * @param restart estimates what a restart of this server would have to read
  */
 public record MetaWiring(
         LoadDriver loads,
@@ -114,18 +114,18 @@ public record MetaWiring(
     private static final Logger LOG = LoggerFactory.getLogger(MetaWiring.class);
 
     /**
-     * What a meta server is given.
+     * The external dependencies of a meta server.
      *
-     * @param servers of the group as it is now, this one among them; from any thread
-     * @param leader not started yet; started by the caller once everything listens
-     * @param storeThreads run what waits for a block store
-     * @param rpc asks the other servers of the group
-     * @param commands the server's remote commands; those of loads are added
+     * @param servers the current members of the group, including this server; thread-safe
+     * @param leader not started yet; the caller starts it once all listeners are registered
+     * @param storeThreads run blocking calls to block stores
+     * @param rpc the client for the other servers of the group
+     * @param commands the server's remote commands, to which the wiring adds its own
      * @param commandExecutor runs remote commands
-     * @param images of the state, those that the leader's journal starts from
-     * @param imageExecutor writes and fetches images, one after the other
-     * @param imageReader reads them for other members, who do not wait until this one has written its own
-     * @param freeHeapBytes what is left of this server's heap
+     * @param images the meta images from which the leader's journal starts
+     * @param imageExecutor writes and fetches images sequentially
+     * @param imageReader reads images for other members, so that they do not wait for a local image write
+     * @param freeHeapBytes this server's free heap
      */
     public record World(
             HostPort self,
@@ -142,12 +142,12 @@ public record MetaWiring(
             Executor imageReader,
             LongSupplier freeHeapBytes) {}
 
-    /** Adds what listens to the leader, and the handlers to the table. Close what it returns. */
+    /** Registers the leader's listeners and the RPC handlers. The caller must close the result. */
     public static MetaWiring wire(Config config, World world, RpcHandlers handlers) {
         MetaLeader owner = world.leader();
         EventLoop loop = world.loop();
         NodeOptions nodeOptions = nodeOptions(config);
-        // Loads ask which nodes live, and say what nodes are to do: one of the two has to come first.
+        // Breaks a dependency cycle: loads query node liveness, and the registry gets its directives from loads.
         AtomicReference<@Nullable NodeRegistry> nodes = new AtomicReference<>();
         AtomicReference<@Nullable EpochDriver> epochs = new AtomicReference<>();
         FaultPoints faultPoints =
@@ -273,7 +273,7 @@ public record MetaWiring(
                         new AppCreation(() -> liveNodes(registry), config, care)::create,
                         loadHandlers::percents)
                 .register(gate, gate.delayedUntil(care::whenNodesRegistered));
-        // A server that belongs to no cluster yet must get in: the hello of the stream itself is checked.
+        // Admit servers that have not joined a cluster yet. The stream's own hello message is checked instead.
         handlers.onStream(
                 InternalRpcs.NODE_STREAM, RpcHandlers.Access.CLIENTS, (caller, stream) -> registry.accept(stream));
         return new MetaWiring(loads, saves, retention, ages, registry, care, restart);
@@ -315,7 +315,7 @@ public record MetaWiring(
         retention.close();
     }
 
-    /** Of all apps, or of the one whose id is given. */
+    /** Matches unreadable or under-replicated partitions of all apps, or of the app whose id is given. */
     private static Predicate<Gpid> isIncomplete(MetaState state, PartitionCare care, List<String> appId) {
         Predicate<Partition> isReadable = care.isReadable();
         return gpid -> {
@@ -329,7 +329,7 @@ public record MetaWiring(
         };
     }
 
-    /** Only a node that is connected can be given replicas. */
+    /** Only a connected node can be assigned replicas. */
     private static List<LiveNodes.LiveNode> liveNodes(NodeRegistry registry) {
         return registry.standings().entrySet().stream()
                 .map(node -> new LiveNodes.LiveNode(node.getKey(), node.getValue() == Standing.LIVE))
@@ -365,7 +365,7 @@ public record MetaWiring(
                 config.get(MetaOptions.FUNCTION_LEVEL_ON_START).toUpperCase(Locale.ROOT));
     }
 
-    /** What loads ask of the nodes, once there is a registry. */
+    /** The view of the nodes for loads and checkpoints. It resolves the registry lazily, since that is created later. */
     private record NodesFrom(Supplier<@Nullable NodeRegistry> registry, Supplier<@Nullable EpochDriver> epochs)
             implements Nodes {
         @Override
@@ -396,7 +396,7 @@ public record MetaWiring(
         }
     }
 
-    /** Hands on what node streams say of loads. */
+    /** Forwards replica reports and node status changes to the load driver. */
     private record LoadReportsFrom(LoadDriver loads) implements ReportListener {
         @Override
         public void onReport(HostPort node, long incarnation, ReplicaReport report) {
@@ -409,7 +409,7 @@ public record MetaWiring(
         }
     }
 
-    /** One line for each change of leadership. */
+    /** Logs each change of leadership. */
     private record LeaderLog(HostPort self) implements StateListener {
         @Override
         public void onLeading(long term, MetaState state) {

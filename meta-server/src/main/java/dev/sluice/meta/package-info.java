@@ -1,4 +1,4 @@
-/** The meta server: {@link dev.sluice.meta.MetaServer} puts its parts together. */
+/** Startup, options and metrics of the meta server. Start with {@link dev.sluice.meta.MetaServer}. */
 @NullMarked
 package dev.sluice.meta;
 

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the servers of a cluster read, as far as is known.
+ * The format versions that the servers of a cluster support.
  *
- * @param newest format version that each reads; {@link #UNKNOWN} for one that cannot be asked
+ * @param newest the newest version that each server reads; {@link #UNKNOWN} for an unreachable server
  */
 record Census(Map<HostPort, Integer> newest) {
     static final int UNKNOWN = 0;
@@ -16,12 +16,12 @@ record Census(Map<HostPort, Integer> newest) {
         newest = new TreeMap<>(newest);
     }
 
-    /** The newest that every server reads, known here too; {@link #UNKNOWN} if one cannot be asked. */
+    /** The newest version that every server reads, capped at {@code known}; {@link #UNKNOWN} if a server is unreachable. */
     int shared(int known) {
         return Math.min(known, newest.values().stream().min(Integer::compare).orElse(known));
     }
 
-    /** Which server keeps the cluster from writing that version, and how; empty if none does. */
+    /** Describes a server that blocks the upgrade to {@code wanted}; empty if none does. */
     String obstacle(int wanted) {
         return newest.entrySet().stream()
                 .filter(server -> server.getValue() < wanted)

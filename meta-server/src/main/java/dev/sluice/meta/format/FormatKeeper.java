@@ -27,9 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this server leads, asks the servers every few seconds what they read, and raises the format version that the cluster
- * writes to the newest that all of them do. Other meta servers are asked by {@code server-info}; replica servers have said it
- * when they registered.
+ * Raises the cluster's format version to the newest that all servers can read. The leader polls the other meta servers with {@code
+ * server-info} every few seconds; replica servers report their version when they register.
  */
 public final class FormatKeeper implements StateListener {
     /** The remote command that checks at once. */
@@ -46,15 +45,16 @@ public final class FormatKeeper implements StateListener {
     private final Supplier<List<HostPort>> otherMetaServers;
     private final Supplier<Map<HostPort, Integer>> nodes;
     private final BooleanSupplier mayRaise;
-    /** Of the leadership that a look belongs to; 0 without one. */
+    /** The current leader term, used to discard stale polls; 0 while not leading. */
     private long term;
 
     private volatile String standing = "";
 
     /**
-     * @param otherMetaServers that are in the group now
-     * @param nodes what the registered replica servers read; 0 for one that is away and may come back
-     * @param mayRaise whether an operator lets it happen
+     * Creates the listener, which polls only while this server leads.
+     * @param otherMetaServers the other current members of the group
+     * @param nodes the newest version that each registered replica server reads; 0 for one that is offline and may return
+     * @param mayRaise whether the operator allows raising the version
      */
     public FormatKeeper(
             EventLoop loop,
@@ -71,7 +71,7 @@ public final class FormatKeeper implements StateListener {
         this.mayRaise = mayRaise;
     }
 
-    /** The format version that is written, and what a newer one waits for; from any thread. */
+    /** Describes the current format version and what blocks a newer one. Thread-safe. */
     public String describe() {
         int written = leader.state().format();
         return written >= Formats.NEWEST ? String.valueOf(written) : written + standing;
@@ -111,7 +111,7 @@ public final class FormatKeeper implements StateListener {
 
     private void askServers(long of) {
         MetaState state = leader.state();
-        // A cluster without replica servers is only just being made.
+        // A cluster without replica servers is still being set up.
         if (state.clusterId().isEmpty() || state.nodes().isEmpty()) {
             return;
         }
@@ -164,7 +164,7 @@ public final class FormatKeeper implements StateListener {
                 .handle((answer, failure) -> failure == null ? newest(answer) : Census.UNKNOWN);
     }
 
-    /** The first release does not say it. */
+    /** The first release does not report this field. */
     private static int newest(WireString answer) {
         try {
             return JSON.readTree(answer.text()).path(ServerInfo.NEWEST_FORMAT).asInt(Formats.FIRST);

@@ -1,4 +1,4 @@
-/** The format version that the cluster writes: raised once every server reads a newer one. */
+/** Raises the cluster's format version after a rolling upgrade. Start with {@link dev.sluice.meta.format.FormatKeeper}. */
 @NullMarked
 package dev.sluice.meta.format;
 

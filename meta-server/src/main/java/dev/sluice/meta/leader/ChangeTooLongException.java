@@ -1,6 +1,6 @@
 package dev.sluice.meta.leader;
 
-/** What a command would change does not fit into an entry of the journal. Nothing is changed, now or when it is tried again. */
+/** Thrown if a command's records do not fit into one journal entry. Nothing is changed, and a retry fails the same way. */
 public final class ChangeTooLongException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

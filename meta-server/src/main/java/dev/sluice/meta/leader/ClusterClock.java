@@ -79,7 +79,7 @@ public final class ClusterClock {
                 : OptionalLong.empty();
     }
 
-    /** Like {@link #agreedMs}, but stands still while the clocks disagree; 0 until they first agree under this leader. */
+    /** Like {@link #agreedMs}, but does not advance while the clocks disagree; 0 until they first agree under this leader. */
     public synchronized long lastAgreedMs() {
         lastAgreedMs = agreedMs().orElse(lastAgreedMs);
         return lastAgreedMs;

@@ -3,16 +3,16 @@ package dev.sluice.meta.leader;
 import dev.sluice.meta.state.MetaState;
 
 /**
- * Something that somebody wants of the meta leader.
+ * A request that the meta leader turns into a reply and journal records.
  *
- * @param <R> what it is answered
+ * @param <R> the reply type
  */
 @FunctionalInterface
 public interface Command<R> {
     /**
-     * Decides on the state, on the leader's event loop, and changes nothing.
+     * Computes the decision from the state, without side effects. Runs on the leader's event loop.
      *
-     * @param wallMs now, since 1970, for the times that records carry
+     * @param wallMs the current Unix time, for timestamps in records
      */
     Decision<R> decide(MetaState state, long wallMs);
 }

@@ -4,9 +4,9 @@ import dev.sluice.meta.state.MetaRecord;
 import java.util.List;
 
 /**
- * What a command comes to.
+ * The result of a command: its reply and its journal records.
  *
- * @param records to be committed before the reply is given; none if nothing changes
+ * @param records must be committed before the reply is sent; empty if nothing changes
  */
 public record Decision<R>(R reply, List<MetaRecord> records) {
     public Decision {

@@ -6,14 +6,14 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.TFieldIdEnum;
 import org.apache.thrift.meta_data.FieldMetaData;
 
-/** Words in a reply, whatever its field for them is called. */
+/** Sets the hint message of a Thrift reply, whose field name varies by reply type. */
 final class Hints {
     private static final Set<String> FIELDS = Set.of("hint", "hintMsg", "hintMessage");
 
     private Hints() {}
 
-    /** The reply with that hint; as it is, if that kind of reply has no field for one. */
-    @SuppressWarnings({"rawtypes", "unchecked"}) // the fields of a reply are known by its class alone
+    /** Sets the hint and returns the reply, which is unchanged if its type has no hint field. */
+    @SuppressWarnings({"rawtypes", "unchecked"}) // Thrift exposes field metadata only by raw class
     static <R extends TBase<?, ?>> R with(R reply, String hint) {
         Map<TFieldIdEnum, FieldMetaData> fields = FieldMetaData.getStructMetaDataMap((Class) reply.getClass());
         for (TFieldIdEnum field : fields.keySet()) {

@@ -1,10 +1,10 @@
 package dev.sluice.meta.leader;
 
 /**
- * Where an entry stands in the journal.
+ * The position of an entry in the journal.
  *
- * @param term that the journal gave it
- * @param bytes of all entries up to this one that were replayed since the start, or since the image behind which they stand
+ * @param term the entry's Raft term
+ * @param bytes the total size of the entries replayed up to this one, since startup or since the last installed image
  */
 public record JournalPosition(long term, long index, long bytes) {
     static final JournalPosition START = new JournalPosition(0, 0, 0);

@@ -20,16 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets only a leader answer that is ready. What reads is answered from the committed state on the network thread; what
- * changes something is answered once it is committed.
+ * Registers RPC handlers that only a ready leader executes. Reads are answered from the committed state on the network thread; writes are
+ * answered once they are committed.
  */
 public final class LeaderGate {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderGate.class);
 
-    /** Characters of a request in the log. */
+    /** Maximum number of characters logged per request. */
     private static final int SHOWN_MAX = 1_000;
 
-    /** How much of a client's timeout is spent on waiting, for the answer has a way to go; and the bounds of the wait. */
+    /** The share of the client's timeout spent waiting, which leaves time for the reply to arrive. The wait's bounds follow. */
     private static final long PATIENCE_PERCENT = 70;
 
     private static final long WAIT_MS_MIN = 700;
@@ -46,10 +46,10 @@ public final class LeaderGate {
     private final boolean recovers;
     private final @Nullable LongFunction<CompletableFuture<?>> delay;
 
-    /** A request, and the connection that it came by. */
+    /** Identifies a retried request by its content and its connection. */
     private record Asked(HostPort remote, Object request) {}
 
-    /** @param recovers without a cluster yet, this server waits to be told to recover one */
+    /** Creates a gate. If {@code recovers} is set, a server without a cluster waits for the recovery command. */
     public LeaderGate(MetaLeader leader, HostPort self, RpcHandlers handlers, boolean recovers) {
         this(leader, self, handlers, recovers, null);
     }
@@ -68,9 +68,9 @@ public final class LeaderGate {
     }
 
     /**
-     * A gate that holds each request back, for a part of the client's timeout at most.
+     * Returns a gate that delays each request for at most a fraction of the client's timeout.
      *
-     * @param ready completes when requests can be decided, or after so many milliseconds
+     * @param ready completes when requests can be decided, or after the given number of milliseconds
      */
     public LeaderGate delayedUntil(LongFunction<CompletableFuture<?>> ready) {
         return new LeaderGate(leader, self, handlers, recovers, ready);
@@ -79,7 +79,7 @@ public final class LeaderGate {
     /**
      * Answers {@code rpc} from the committed state.
      *
-     * @param refuse makes the reply that says why there is no answer
+     * @param refuse builds an error reply
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate read(
             Rpc<Q, R> rpc, BiFunction<MetaState, Q, R> answer, Function<ErrorCode, R> refuse) {
@@ -102,8 +102,8 @@ public final class LeaderGate {
     }
 
     /**
-     * Answers {@code rpc} on the leader's event loop, where it can be seen what nodes report. Such questions come again and
-     * again: they are not logged.
+     * Answers {@code rpc} on the leader's event loop, where node reports are accessible. Such requests are polled frequently, so they are
+     * not logged.
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate look(
             Rpc<Q, R> rpc, BiFunction<MetaState, Q, R> answer, Function<ErrorCode, R> refuse) {
@@ -119,7 +119,7 @@ public final class LeaderGate {
     }
 
     /**
-     * Answers {@code rpc} with what comes of it, which may take a while.
+     * Answers {@code rpc} with the result of an asynchronous operation.
      *
      * @param begin called on the network thread
      */
@@ -137,17 +137,17 @@ public final class LeaderGate {
         return this;
     }
 
-    /** Answers {@code rpc} once what the command decides is committed. */
+    /** Answers {@code rpc} once the command's decision is committed. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate write(
             Rpc<Q, R> rpc, Function<Q, Command<R>> command, Function<ErrorCode, R> refuse) {
         return act(rpc, command, Function.identity(), refuse, false);
     }
 
     /**
-     * Answers {@code rpc} once what the command decides is committed, and clients are served accordingly. That may take longer
-     * than some clients are patient: they send the same again, and hear the same answer instead of "it exists".
+     * Answers {@code rpc} once the command's decision is committed and has taken effect for clients. Some clients time out earlier and
+     * retry; a retry gets the reply of the original request instead of "already exists".
      *
-     * @param served of that reply, within so many milliseconds; called on the leader's event loop
+     * @param served waits up to the given milliseconds for the change to take effect; called on the leader's event loop
      */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate serve(
             Rpc<Q, R> rpc,
@@ -186,10 +186,10 @@ public final class LeaderGate {
     }
 
     /**
-     * Answers {@code rpc} once what the command decides is committed, and what follows from it is done.
+     * Answers {@code rpc} once the command's decision is committed and the follow-up action has run.
      *
      * @param act called on the leader's event loop
-     * @param foundsCluster also while there is no cluster yet
+     * @param foundsCluster whether the RPC is also accepted while the server waits to recover a cluster
      */
     public <Q extends TBase<?, ?>, D, R extends TBase<?, ?>> LeaderGate act(
             Rpc<Q, R> rpc,
@@ -240,7 +240,7 @@ public final class LeaderGate {
         });
     }
 
-    /** A request may be as long as its sender likes; the log has room for the beginning. */
+    /** Truncates a request for the log, since the sender controls its length. */
     private static String shown(Object request) {
         String text = request.toString();
         return text.length() <= SHOWN_MAX
@@ -267,7 +267,7 @@ public final class LeaderGate {
             ErrorCode without = recovers ? ErrorCode.ERR_UNDER_RECOVERY : ErrorCode.ERR_SERVICE_NOT_ACTIVE;
             return leader.state().clusterId().isEmpty() ? without : ErrorCode.ERR_OK;
         }
-        // Elected, but not all of the journal is replayed or the lease not granted yet.
+        // Elected, but the journal is not fully replayed or the lease is not granted yet.
         return leader.findLeader().filter(self::equals).isPresent()
                 ? ErrorCode.ERR_SERVICE_NOT_ACTIVE
                 : ErrorCode.ERR_FORWARD_TO_OTHERS;
@@ -277,7 +277,7 @@ public final class LeaderGate {
         return error == ErrorCode.ERR_UNDER_RECOVERY;
     }
 
-    /** A client that is told to go elsewhere asks again, here too if this server still leads. */
+    /** Maps a failure to an error reply. A redirected client retries, and returns here if this server still leads. */
     private static <R extends TBase<?, ?>> R refusal(Function<ErrorCode, R> refuse, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

@@ -23,26 +23,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the meta state of one server, and makes it grow while that server leads.
+ * Owns one server's meta state and, while that server leads, turns commands into journal entries.
  *
- * <p>Commands wait in a queue. When no entry is in flight, all that wait are decided one after the other, each on the
- * successor that the one before it gave, and their records become one entry of the journal. The successor becomes the state
- * when that entry is committed in the term of its decision; then the replies go out. So decisions never race, and many
- * commands cost one fsync. If the entry does not make it, or nobody knows, the successor is dropped and the commands fail.
- * A command that no entry can hold fails alone; one that the entry has no room for any more is in the next.
+ * <p>Commands are queued. When no entry is in flight, the queued commands are decided in order, each on the speculative state left by the
+ * previous one, and their records form one journal entry. When that entry is committed in the term of its decision, the speculative state
+ * becomes the state and the replies are sent. Decisions therefore never race, and many commands share one fsync. If the entry is rejected
+ * or its outcome is unknown, the speculative state is discarded and the commands fail. A command too large for any entry fails alone; a
+ * command that does not fit into the current entry moves to the next.
  *
- * <p>On a follower, and after a restart, the same entries are replayed.
+ * <p>Followers and restarted servers replay the same entries.
  */
 public final class MetaLeader {
     private static final Logger LOG = LoggerFactory.getLogger(MetaLeader.class);
 
-    /** Commands of one entry. */
+    /** Maximum number of commands per entry. */
     private static final int BATCH_MAX = 1000;
-    /** What the records of an entry may take, beside what stands around them. */
+    /** Maximum size of an entry's records, leaving space for the envelope. */
     private static final int RECORDS_BYTES_MAX = Journal.ENTRY_BYTES_MAX - 1000;
-    /** Commands that wait; more are refused. */
+    /** Maximum number of queued commands; further commands are rejected. */
     private static final int QUEUE_MAX = 10_000;
-    /** After an outcome that nobody knows, the leader asks the journal again after this time. */
+    /** Retry delay for the empty entry that resolves an unknown outcome. */
     private static final long SETTLE_RETRY_MS = 100;
 
     private final EventLoop loop;
@@ -57,7 +57,7 @@ public final class MetaLeader {
     private JournalPosition applied = JournalPosition.START;
     private long lastBatch;
     private @Nullable Batch inFlight;
-    /** Decided on the successor that the entry in flight makes, which had no room for it. */
+    /** A command that did not fit into the entry in flight. It was decided on that entry's resulting state. */
     private @Nullable Decided ahead;
 
     private byte[] inFlightBytes = {};
@@ -66,7 +66,8 @@ public final class MetaLeader {
     private boolean failed;
 
     /**
-     * @param onFatal hears what makes it impossible to go on: an entry that cannot be read or replayed, a broken journal
+     * Creates the state owner, which does nothing until it is started.
+     * @param onFatal receives unrecoverable errors: an entry that cannot be read or replayed, or a failed journal
      */
     public MetaLeader(EventLoop loop, Journal journal, Consumer<Throwable> onFatal) {
         this.loop = loop;
@@ -75,7 +76,7 @@ public final class MetaLeader {
         this.onFatal = onFatal;
     }
 
-    /** Adds a listener; before {@link #start}. Listeners are called in the order in which they were added. */
+    /** Adds a listener. Must be called before {@link #start}. Listeners are called in the order in which they were added. */
     public void addListener(StateListener listener) {
         listeners.add(listener);
     }
@@ -86,9 +87,9 @@ public final class MetaLeader {
     }
 
     /**
-     * Has a command carried out; from any thread. The future completes on the event loop: with the reply once all that it
-     * rests on is committed, with {@link NotLeaderException} if this server does not lead (any more), or with what the
-     * decision threw.
+     * Submits a command. Thread-safe. The future completes on the event loop: with the reply once everything that the decision depends on
+     * is committed, with {@link NotLeaderException} if this server is not or no longer the leader, or with the exception that the decision
+     * threw.
      */
     public <R> CompletableFuture<R> submit(Command<R> command) {
         Waiting<R> waiting = new Waiting<>(command, new CompletableFuture<>());
@@ -100,43 +101,43 @@ public final class MetaLeader {
         return waiting.future;
     }
 
-    /** Answers from the committed state, on the event loop; waits for nothing that is on its way. From any thread. */
+    /** Queries the committed state on the event loop, without waiting for entries in flight. Thread-safe. */
     <R> CompletableFuture<R> ask(Function<MetaState, R> question) {
         return CompletableFuture.supplyAsync(() -> question.apply(state), loop::execute);
     }
 
-    /** The leader's wall clock, checked against those of the replica servers; from any thread. */
+    /** The leader's wall clock, checked against those of the replica servers. Thread-safe. */
     public ClusterClock clock() {
         return clock;
     }
 
-    /** The committed state; from any thread. */
+    /** The committed state. Thread-safe. */
     public MetaState state() {
         return state;
     }
 
-    /** The term in which this server leads and takes commands; from any thread. */
+    /** The term in which this server leads and accepts commands; empty if it does not lead. Thread-safe. */
     public OptionalLong findTerm() {
         long term = leadingTerm;
         return term == 0 ? OptionalLong.empty() : OptionalLong.of(term);
     }
 
-    /** True if this server leads, and no other can lead by now. */
+    /** True if this server leads and its lease rules out another leader. */
     public boolean holdsLease() {
         return leadingTerm != 0 && journal.isLeaderLeaseValid();
     }
 
-    /** Where the leader is, as far as is known; from any thread. */
+    /** The leader's address, if known. Thread-safe. */
     public Optional<HostPort> findLeader() {
         return journal.findLeader();
     }
 
-    /** Where the last entry stands that is in the state; on the event loop. */
+    /** The position of the last applied entry. Must be called on the event loop. */
     public JournalPosition applied() {
         return applied;
     }
 
-    /** This server has images that stand for all entries up to that index. */
+    /** Allows the journal to discard entries up to {@code index}, which this server's images cover. */
     public void releaseJournal(long index) {
         journal.release(index);
     }
@@ -203,7 +204,7 @@ public final class MetaLeader {
         propose(inFlightBytes, outcome -> onOutcome(batch, outcome));
     }
 
-    /** What is in flight will not be in the state, and so nothing that was decided on it. */
+    /** Fails the commands of the entry in flight, and the command that was decided on top of it. */
     private void dropInFlight(String reason) {
         if (inFlight != null) {
             inFlight.decided.forEach(command -> command.fail(reason));
@@ -220,7 +221,7 @@ public final class MetaLeader {
                 journal.propose(entry).thenAccept(outcome -> loop.execute(() -> then.accept(outcome)));
     }
 
-    /** The commit itself is heard from the journal, in its order; here only what went wrong matters. */
+    /** Handles failures only. Commits arrive through the journal listener, in journal order. */
     private void onOutcome(Batch batch, ProposeOutcome outcome) {
         if (inFlight == null || inFlight.number() != batch.number()) {
             return;
@@ -243,7 +244,7 @@ public final class MetaLeader {
         }
     }
 
-    /** Decides nothing until an entry of this term is committed: then all that may be before it is in the state. */
+    /** Suspends decisions until an empty entry of this term is committed, which resolves all earlier proposals. */
     private void settle() {
         if (leadingTerm == 0) {
             return;
@@ -273,7 +274,7 @@ public final class MetaLeader {
     private void onCommitted(long term, long index, byte[] bytes) {
         MetaState before = state;
         Batch batch = inFlight;
-        // What this server wrote itself it need not read.
+        // Skip parsing an entry that this server proposed itself.
         JournalEntry entry =
                 batch != null && Arrays.equals(bytes, inFlightBytes) ? batch.entry : JournalEntry.fromBytes(bytes);
         boolean ours = batch != null && batch.isIn(entry, term);
@@ -346,7 +347,7 @@ public final class MetaLeader {
         }
     }
 
-    /** Members of an earlier release may follow: they read only what the cluster has agreed on, once there is one. */
+    /** Followers may run an older release, so once the cluster exists, records must not exceed its format version. */
     private static void requireReadable(MetaState state, MetaState successor, List<MetaRecord> records) {
         for (MetaRecord record : records) {
             if (record.since() > successor.format() && !state.clusterId().isEmpty()) {
@@ -357,11 +358,11 @@ public final class MetaLeader {
     }
 
     /**
-     * A command whose decision is known.
+     * A command that has been decided.
      *
-     * @param bytes that its records take in an entry
-     * @param successor of the state that it was decided on
-     * @param reply answers it, once all is committed that the decision rests on
+     * @param bytes the size of its records in an entry
+     * @param successor the state after its records
+     * @param reply sends the reply; run once everything that the decision depends on is committed
      */
     private record Decided(
             List<MetaRecord> records, int bytes, MetaState successor, CompletableFuture<?> future, Runnable reply) {
@@ -384,7 +385,7 @@ public final class MetaLeader {
         }
     }
 
-    /** Brings what the journal says to the event loop, in its order, and holds it back while the loop is far behind. */
+    /** Forwards journal events to the event loop in order, and blocks the journal while the loop is far behind. */
     private final class FromJournal implements JournalListener {
         @Override
         public void onImage(long term, long index, MetaState image) {

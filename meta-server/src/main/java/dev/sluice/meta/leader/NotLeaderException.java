@@ -1,8 +1,8 @@
 package dev.sluice.meta.leader;
 
 /**
- * A command was not carried out as far as this server knows: it does not lead, or stopped to lead while the command was on
- * its way, in which case it may have been carried out after all.
+ * Thrown if this server is not the leader, or lost leadership while the command was in flight. In the second case the command may still
+ * have been committed.
  */
 public final class NotLeaderException extends RuntimeException {
     NotLeaderException(String message) {

@@ -1,26 +1,26 @@
 package dev.sluice.meta.leader;
 
-/** How often the leader looks at all of many partitions: the more there are the more seldom, so that it costs no larger share of its time. */
+/** Scales the interval between the leader's partition scans with the partition count, to keep their share of CPU time constant. */
 public final class Pace {
-    /** Up to here it takes no time worth saving. */
+    /** Up to this many partitions, a scan is cheap enough for the base interval. */
     private static final int FEW = 10_000;
 
-    /** Up to here a look is so short that a pause would only make small work longer. */
+    /** Up to this many partitions, a scan is so fast that a pause would only add latency. */
     private static final int VERY_FEW = 100;
 
     private Pace() {}
 
-    /** The pause between two looks at that many partitions, where it is so long for few. */
+    /** The pause between two scans of {@code partitions} partitions, given the base interval {@code ofFewMs}. */
     public static long pauseMs(long ofFewMs, int partitions) {
         return ofFewMs * times(partitions);
     }
 
-    /** The same for looks that follow news, and that a load waits for. */
+    /** Like {@code pauseMs}, for event-triggered scans that a load is waiting for. */
     public static long pauseAfterNewsMs(long ofFewMs, int partitions) {
         return partitions <= VERY_FEW ? 1 : pauseMs(ofFewMs, partitions);
     }
 
-    /** How much longer than for few. */
+    /** The factor by which the base interval is multiplied. */
     public static int times(int partitions) {
         return Math.max(1, partitions / FEW);
     }

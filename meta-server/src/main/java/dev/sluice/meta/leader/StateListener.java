@@ -4,14 +4,14 @@ import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import java.util.List;
 
-/** Hears of committed changes and of leadership, on the leader's event loop. */
+/** Receives committed changes and leadership changes on the leader's event loop. */
 public interface StateListener {
-    /** The committed state went from {@code before} to {@code after} by these records; on followers too. */
+    /** Called when {@code records} have changed the committed state from {@code before} to {@code after}; also on followers. */
     default void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {}
 
-    /** This server leads; {@code state} is all that earlier leaders committed, and commands are taken. */
+    /** Called when this server starts to lead and accept commands. {@code state} includes all commits of earlier leaders. */
     default void onLeading(long term, MetaState state) {}
 
-    /** This server leads no more. */
+    /** Called when this server loses leadership. */
     default void onLeadershipLost() {}
 }

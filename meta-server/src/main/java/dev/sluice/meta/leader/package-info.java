@@ -1,8 +1,8 @@
 /**
- * Decide, record, replay: how commands become records, and records the state.
+ * Turns commands into journal records and applies committed records. Start with {@link dev.sluice.meta.leader.MetaLeader}.
  *
- * <p>One owner, on one event loop. What a command means is in the command; what a record means is in
- * {@link dev.sluice.meta.state}.
+ * <p>The state has one owner and is updated on one event loop. Each command contains its own decision logic; the effects of records are
+ * defined in {@link dev.sluice.meta.state}.
  */
 @NullMarked
 package dev.sluice.meta.leader;

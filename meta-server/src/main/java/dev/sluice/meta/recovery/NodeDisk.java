@@ -8,10 +8,10 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica server has on its disk.
+ * The contents of a replica server's disks.
  *
- * @param clusterId empty for one that belongs to no cluster yet
- * @param format version that it is written in
+ * @param clusterId empty if the server has not joined a cluster yet
+ * @param format the format version of its data
  */
 public record NodeDisk(HostPort node, String clusterId, int format, List<Replica> replicas) {
     public NodeDisk {
@@ -19,11 +19,11 @@ public record NodeDisk(HostPort node, String clusterId, int format, List<Replica
     }
 
     /**
-     * One replica.
+     * A replica found on disk.
      *
-     * @param ballot of the newest configuration that it heard of, as a member or not
-     * @param lastBallot under which the last mutation in its log was proposed
-     * @param app what it belongs to; null if it does not know
+     * @param ballot the ballot of the newest configuration that it has seen, as a member or not
+     * @param lastBallot the ballot under which the last mutation in its log was proposed
+     * @param app its app; null if unknown
      */
     public record Replica(
             Gpid gpid,

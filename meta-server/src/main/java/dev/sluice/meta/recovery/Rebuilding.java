@@ -27,39 +27,38 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works out cluster, apps and configurations from what nodes hold.
+ * Reconstructs the cluster, its apps and their configurations from the replicas on the nodes' disks.
  *
- * <p>A partition begins with one member: the replica whose last mutation was proposed under the highest ballot; then the one
- * that prepared the most. Every new primary writes a mutation of its own first, so nothing that was acknowledged is missing
- * there if a member of the last configuration is among the nodes. Its ballot is far above all that were found. The other replicas
- * learn what they lack.
+ * <p>Each partition starts with one member: the replica whose last mutation has the highest ballot, with ties broken by the highest
+ * prepared decree. Every new primary first writes a mutation of its own, so that replica has all acknowledged writes if a member of the
+ * last configuration is among the nodes. The new ballot is far above all ballots found. The other replicas catch up as learners.
  *
- * <p>An app that is not found is not taken to be gone, and its id is not given again: a server that is away may have it.
+ * <p>An app that is not found is not considered deleted and its id is not reused, because an offline server may hold it.
  *
- * <p>That an app was dropped, or that a replica was of no use any more, stands on no disk: such ones come back as well.
+ * <p>The disks do not record that an app was dropped or that a replica was obsolete, so these are recovered too.
  */
 public final class Rebuilding {
     private static final int NAMED_MAX = 10;
-    /** Ballots and app ids that are passed over: nodes that are not among those may have heard of later ones. */
+    /** How many ballots and app ids to skip, since nodes left out of the recovery may have seen higher ones. */
     private static final int PASSED_OVER = 1000;
-    /** Above it no ids would be left for new apps. */
+    /** A higher id would leave no ids for new apps. */
     private static final int APP_ID_MAX = Integer.MAX_VALUE - 2 * PASSED_OVER;
 
     private Rebuilding() {}
 
     /**
-     * What comes of it.
+     * The result of a rebuild.
      *
-     * @param records none unless the error is OK
-     * @param hint what was left out or renamed, or why nothing is done; a line each
+     * @param records empty unless the error is OK
+     * @param hint what was skipped or renamed, or why the rebuild was refused; one item per line
      */
     public record Result(ErrorCode error, List<MetaRecord> records, String hint) {}
 
     /**
-     * The records of a cluster that these disks are of.
+     * Returns the records that recreate the cluster to which these disks belong.
      *
-     * @param lastAppId the highest that any node has, also one that is not among those
-     * @param skipLost partitions of which nothing is left begin empty; otherwise they are a reason to do nothing
+     * @param lastAppId the highest app id on any node, including nodes not in {@code disks}
+     * @param skipLost whether partitions without a surviving replica start empty; otherwise they abort the rebuild
      */
     public static Result of(
             Collection<NodeDisk> disks, int lastAppId, boolean skipLost, long wallMs, FunctionLevel level) {
@@ -162,7 +161,7 @@ public final class Rebuilding {
         return ids;
     }
 
-    /** What the replica says that heard of its partition's configuration last. */
+    /** The app description held by the replica with the highest ballot. */
     private static @Nullable Description newest(Collection<List<Found>> replicas) {
         return replicas.stream()
                 .flatMap(List::stream)

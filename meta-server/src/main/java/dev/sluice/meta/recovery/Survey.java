@@ -21,11 +21,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps what replica servers say of their disks while there is no cluster: they try again about every second until there is
- * one. Belongs to the leader's event loop.
+ * Collects the disk contents that replica servers report while no cluster exists. The servers retry about once a second until the cluster
+ * is recovered. Confined to the leader's event loop.
  */
 public final class Survey implements ReportListener {
-    /** What a node said longer ago counts no more: it has gone. */
+    /** A node whose last report is older than this is considered gone. */
     private static final long FRESH_MS = 10_000;
 
     private static final int NODES_MAX = 10_000;
@@ -36,7 +36,7 @@ public final class Survey implements ReportListener {
 
     private record Heard(NodeDisk disk, long atMs) {}
 
-    /** @param level of the cluster once it is rebuilt */
+    /** Creates an empty survey. The rebuilt cluster starts at the given function level. */
     public Survey(EventLoop loop, FunctionLevel level) {
         this.loop = loop;
         this.level = level;
@@ -50,9 +50,9 @@ public final class Survey implements ReportListener {
     }
 
     /**
-     * Rebuilds from what these nodes say.
+     * Rebuilds the cluster from the reports of the given nodes.
      *
-     * @param skipBad nodes that were not heard of are left out; otherwise they are a reason to do nothing
+     * @param skipBad whether to skip nodes without a recent report; otherwise they abort the rebuild
      */
     public Result rebuild(Collection<HostPort> nodes, boolean skipBad, boolean skipLost, long wallMs) {
         long nowMs = loop.nowMs();

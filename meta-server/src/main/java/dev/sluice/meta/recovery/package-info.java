@@ -1,8 +1,8 @@
 /**
- * Rebuilds the state of a meta group that was lost from what replica servers have on their disks.
+ * Rebuilds the state of a lost meta group from the replica servers' disks.
  *
- * <p>{@link dev.sluice.meta.recovery.Rebuilding} decides, and is pure: what nodes said goes in, records come out. {@link
- * dev.sluice.meta.recovery.Survey} keeps what nodes say when they look for a leader.
+ * <p>Start with {@link dev.sluice.meta.recovery.Rebuilding}, a pure function from node reports to journal records. {@link
+ * dev.sluice.meta.recovery.Survey} collects the reports that nodes send while they look for a leader.
  */
 @NullMarked
 package dev.sluice.meta.recovery;

@@ -8,15 +8,15 @@ import java.util.TreeMap;
 /**
  * A table.
  *
- * @param id from 1 up, never used twice
- * @param type what the client named as its type; means nothing here
- * @param partitionCount fixed
- * @param maxReplicaCount members that each partition should have
- * @param envs what the app is told to do differently, by name
- * @param atomicIdempotent what an operator set; means nothing here, since a mutation carries results for every app
- * @param createdSecond since 1970
- * @param droppedSecond since 1970; 0 while it is available
- * @param expireSecond since 1970, when a dropped app is forgotten; 0 while it is available
+ * @param id starts at 1 and is never reused
+ * @param type the app type given by the client; has no effect
+ * @param partitionCount never changes
+ * @param maxReplicaCount the target number of members per partition
+ * @param envs per-app settings, by name
+ * @param atomicIdempotent set by an operator; has no effect, since mutations always carry the resulting rows
+ * @param createdSecond Unix time
+ * @param droppedSecond Unix time; 0 while the app is available
+ * @param expireSecond Unix time at which a dropped app is purged; 0 while the app is available
  */
 public record App(
         int id,

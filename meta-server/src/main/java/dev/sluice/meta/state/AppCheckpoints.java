@@ -11,20 +11,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of an app that this cluster has made, and when more are to follow.
+ * The checkpoints that this cluster has written for an app, and the app's checkpoint schedule.
  *
- * @param made that are complete or being deleted, the oldest first
- * @param takenAtMs when the schedule has begun one last, since 1970; 0: it has not yet
+ * @param made checkpoints that are complete or being deleted, oldest first
+ * @param takenAtMs Unix time at which the schedule last started a checkpoint; 0 if never
  */
 public record AppCheckpoints(
         int appId, List<Checkpoint> made, @Nullable Schedule schedule, long takenAtMs) {
-    /** More are not remembered: the oldest are still where they are, and nobody deletes them by itself. */
+    /** Maximum number of tracked checkpoints. Older ones remain in the store and are never deleted automatically. */
     public static final int MADE_MAX = 1_000;
 
-    /** One that a schedule wanted and that failed is tried again after that time, unless the next one is due before. */
+    /** Delay before a failed scheduled checkpoint is retried, unless the next one is due earlier. */
     static final long RETRY_MS = 600_000;
 
-    /** A schedule keeps no more: those that operators make and those that are being deleted have to be remembered, too. */
+    /** Maximum that a schedule may retain. The rest of {@code MADE_MAX} is for manual checkpoints and those being deleted. */
     public static final int KEPT_MAX = 500;
 
     public AppCheckpoints {
@@ -39,7 +39,7 @@ public record AppCheckpoints(
         return Optional.ofNullable(schedule);
     }
 
-    /** Those that are not being deleted, the newest first. */
+    /** The checkpoints that are not being deleted, newest first. */
     public List<Checkpoint> complete() {
         return made.stream()
                 .filter(checkpoint -> !checkpoint.isGivenUp())
@@ -48,9 +48,9 @@ public record AppCheckpoints(
     }
 
     /**
-     * When the schedule wants the next one; that may be long past. However many were missed, one stands for all.
+     * When the next scheduled checkpoint is due, possibly in the past. Missed runs are combined into one.
      *
-     * @param last save of the app
+     * @param last the app's latest checkpoint run
      */
     public OptionalLong dueAtMs(Optional<CheckpointRun> last) {
         if (schedule == null || schedule.isOff()) {
@@ -63,7 +63,7 @@ public record AppCheckpoints(
         return OptionalLong.of(hasFailed ? Math.min(nextMs, last.get().endedAtMs() + RETRY_MS) : nextMs);
     }
 
-    /** A schedule that was set by a clock that was ahead counts as set long ago, so that it does not wait for that time. */
+    /** Treats a schedule timestamped by a fast clock as set long ago, so that it does not wait for that future time. */
     public AppCheckpoints asOf(long wallMs) {
         return schedule != null && ClockTolerance.isInFuture(schedule.sinceMs(), wallMs)
                 ? new AppCheckpoints(appId, made, schedule.since(0), takenAtMs)
@@ -81,7 +81,7 @@ public record AppCheckpoints(
     }
 
     AppCheckpoints withSchedule(@Nullable Schedule changed) {
-        // What a schedule has made that ends is nobody's: the next one would delete it by its own rule.
+        // Release the checkpoints of a removed schedule, or a later schedule would apply its retention to them.
         List<Checkpoint> known =
                 changed == null ? made.stream().map(Checkpoint::released).toList() : made;
         return new AppCheckpoints(appId, known, changed, changed == null ? 0 : takenAtMs);

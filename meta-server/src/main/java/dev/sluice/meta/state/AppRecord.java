@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What concerns one app. */
+/** Journal records that change one app. */
 public sealed interface AppRecord extends MetaRecord {
     int appId();
 
-    /** A new app, with partitions that nobody serves yet. */
+    /** Creates an app with unconfigured partitions. */
     @JsonTypeName("app_created")
     record AppCreated(
             int appId,
@@ -50,7 +50,7 @@ public sealed interface AppRecord extends MetaRecord {
         }
     }
 
-    /** The app is not found by its name any more; its replicas rest under a ballot of their own. */
+    /** Drops an app: its name no longer resolves, and its replicas become inactive under a new ballot. */
     @JsonTypeName("app_dropped")
     record AppDropped(int appId, long atSecond, long expireSecond) implements AppRecord {
         @Override
@@ -64,7 +64,7 @@ public sealed interface AppRecord extends MetaRecord {
         }
     }
 
-    /** A dropped app is there again, with the members that it had. */
+    /** Recalls a dropped app with its previous members. */
     @JsonTypeName("app_recalled")
     record AppRecalled(int appId, String name) implements AppRecord {
         @Override
@@ -74,7 +74,7 @@ public sealed interface AppRecord extends MetaRecord {
         }
     }
 
-    /** A dropped app is forgotten: from here on its replicas are garbage. */
+    /** Purges a dropped app, after which its replicas are garbage. */
     @JsonTypeName("app_expired")
     record AppExpired(int appId) implements AppRecord {
         @Override
@@ -91,7 +91,7 @@ public sealed interface AppRecord extends MetaRecord {
         }
     }
 
-    /** Some envs were set, others deleted. */
+    /** Sets and deletes envs. */
     @JsonTypeName("app_envs_changed")
     record AppEnvsChanged(int appId, SortedMap<String, String> set, List<String> deleted) implements AppRecord {
         public AppEnvsChanged {

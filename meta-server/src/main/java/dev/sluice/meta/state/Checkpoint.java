@@ -5,15 +5,15 @@ import dev.sluice.bulkload.load.LoadSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint of an app that this cluster has made, and may delete.
+ * An app checkpoint that this cluster has written and may delete.
  *
  * @param provider name of a {@code [block_service.<name>]} section
  * @param root the checkpoint is the file set {@code <root>/<epoch>/<appName>}
- * @param appName that the app had then
- * @param atMs when it was begun, since 1970
- * @param endedAtMs when it was complete
- * @param isScheduled a schedule wanted it, and says how long it stays
- * @param isGivenUp its files are being deleted
+ * @param appName the app's name when the checkpoint started
+ * @param atMs start time, as Unix time
+ * @param endedAtMs completion time
+ * @param isScheduled whether a schedule started it and controls its retention
+ * @param isGivenUp whether its files are being deleted
  * @param damage why the last verification found it corrupt; null if it did not
  */
 public record Checkpoint(
@@ -39,12 +39,12 @@ public record Checkpoint(
                 null);
     }
 
-    /** Epochs are of one clock: the same one under another path is a copy, or the same place under another name. */
+    /** Ignores the path: epochs come from one clock, so the same epoch under another path is a copy or an alias. */
     public boolean isReadBy(LoadSource source) {
         return source.cluster().equals(Long.toString(epoch)) && source.app().equals(appName);
     }
 
-    /** No schedule says any more how long it stays. */
+    /** A copy that is no longer subject to a schedule's retention. */
     Checkpoint released() {
         return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, false, isGivenUp, damage);
     }

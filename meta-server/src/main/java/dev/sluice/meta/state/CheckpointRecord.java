@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What concerns checkpoints of apps. */
+/** Journal records about app checkpoints. */
 public sealed interface CheckpointRecord extends MetaRecord {
-    /** The format version that brought checkpoints. */
+    /** The format version that introduced app checkpoints. */
     int SINCE = 5;
 
-    /** The one from which on the cluster remembers those that it has made, and schedules. */
+    /** The format version that introduced schedules and the list of completed checkpoints. */
     int REMEMBERED_SINCE = 6;
 
     /** The format version that records cancellations as such, and the findings of verification. */
@@ -23,7 +23,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         return SINCE;
     }
 
-    /** An app is to be saved; what was known of its last save is forgotten. */
+    /** Starts an app checkpoint, replacing the app's previous run. */
     @JsonTypeName("save_started")
     record SaveStarted(CheckpointRun save) implements CheckpointRecord {
         @Override
@@ -49,7 +49,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** There is a checkpoint, or there will be none and {@code failure} says why. If the app is saved anew by now, nothing changes. */
+    /** Completes a checkpoint, or fails it if {@code failure} is not empty. No-op if that run is no longer in progress. */
     @JsonTypeName("save_ended")
     record SaveEnded(int appId, long epoch, long atMs, String failure, long rows, long bytes)
             implements CheckpointRecord {
@@ -63,7 +63,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** An operator has canceled the checkpoint. If it is not under way any more, nothing changes. */
+    /** An operator has canceled the checkpoint. No-op if it is no longer in progress. */
     @JsonTypeName("save_canceled")
     record SaveCanceled(int appId, long epoch, long atMs) implements CheckpointRecord {
         @Override
@@ -88,7 +88,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
                 : new SaveEnded(run.appId(), run.epoch(), atMs, CheckpointRun.STORED_CANCELLATION, 0, 0);
     }
 
-    /** Verification has found a checkpoint corrupt for that reason, or intact again if the reason is null. */
+    /** Verification found a checkpoint corrupt, or intact again if {@code damage} is null. */
     @JsonTypeName("save_verified")
     record SaveVerified(int appId, long epoch, @Nullable String damage) implements CheckpointRecord {
         @Override
@@ -105,14 +105,14 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** Once all members do so. */
+    /** Adds a completed run to the app's checkpoint list, provided that the cluster's format version has that list. */
     private static MetaState remember(MetaState state, CheckpointRun save) {
         return save.isComplete() && state.format() >= REMEMBERED_SINCE
                 ? state.withAppCheckpoints(state.checkpointsOf(save.appId()).with(Checkpoint.of(save)))
                 : state;
     }
 
-    /** What was the last checkpoint of each app until now is the first that is remembered. */
+    /** Seeds each app's checkpoint list with its latest run when the format version first supports the list. */
     static MetaState onFormatRaised(MetaState state, int before) {
         if (before >= REMEMBERED_SINCE) {
             return state;
@@ -124,7 +124,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         return next;
     }
 
-    /** A save that is under way stands still, or goes on. */
+    /** Pauses or resumes a checkpoint in progress. */
     @JsonTypeName("save_paused")
     record SavePaused(int appId, long epoch, boolean isPaused) implements CheckpointRecord {
         @Override
@@ -141,7 +141,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** Checkpoints of an app are written by themselves from here on; null: they are not. */
+    /** Sets an app's checkpoint schedule; null removes it. */
     @JsonTypeName("schedule_set")
     record ScheduleSet(int appId, @Nullable Schedule schedule) implements CheckpointRecord {
         @Override
@@ -155,7 +155,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** The files of these checkpoints are deleted from here on: nobody may begin to read them. */
+    /** Marks checkpoints for deletion. No new reader may start on them. */
     @JsonTypeName("saves_given_up")
     record SavesGivenUp(int appId, List<Long> epochs) implements CheckpointRecord {
         public SavesGivenUp {
@@ -173,7 +173,7 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
-    /** Nothing is left of these checkpoints. */
+    /** The files of these checkpoints have been deleted. */
     @JsonTypeName("saves_deleted")
     record SavesDeleted(int appId, List<Long> epochs) implements CheckpointRecord {
         public SavesDeleted {

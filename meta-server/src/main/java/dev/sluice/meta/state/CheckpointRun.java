@@ -4,22 +4,22 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
 
 /**
- * The last time that an app was saved: the making of a checkpoint of it, under way or ended.
+ * The latest run of an app checkpoint, in progress or ended.
  *
- * @param epoch of the checkpoint, from the clock of load ids and epochs
+ * @param epoch identifies the checkpoint; drawn from the clock shared by load ids and epochs
  * @param provider name of a {@code [block_service.<name>]} section
  * @param root the checkpoint is the file set {@code <root>/<epoch>/<appName>}
- * @param place where that is, as a person would look for it
- * @param appName that the app had at the start: a rename moves no files
- * @param endedAtMs since 1970; 0 while it is under way
- * @param failure why it has failed; see {@link #outcome}
- * @param rows that it has, once it has ended
- * @param bytes of its files, once it has ended
- * @param isScheduled a schedule wanted it
- * @param isPaused nothing is written for now
- * @param parentEpoch of an older checkpoint beside it, of which only the changes need be written; where there is none, the id of a load
- *     from the same store, which is of the same clock; 0 if all rows are written
- * @param isCanceled an operator has canceled it; before format 7 the failure says so
+ * @param place the human-readable location
+ * @param appName the app's name at the start, since a rename moves no files
+ * @param endedAtMs Unix time; 0 while in progress
+ * @param failure the failure reason; see {@link #outcome}
+ * @param rows the row count, set when the run ends
+ * @param bytes the total file size, set when the run ends
+ * @param isScheduled whether a schedule started it
+ * @param isPaused whether uploads are paused
+ * @param parentEpoch the base of an incremental checkpoint: the epoch of an older checkpoint under the same root or, failing that, the id
+ *     of a load from the same store (ids and epochs share a clock); 0 for a full checkpoint
+ * @param isCanceled whether an operator canceled it; before format 7, {@code failure} records this
  */
 public record CheckpointRun(
         int appId,
@@ -40,14 +40,14 @@ public record CheckpointRun(
     /** How formats 5 and 6 store a cancellation in {@code failure}. It must never change. */
     static final String STORED_CANCELLATION = "canceled by an operator";
 
-    /** One that begins. */
+    /** Creates a run that has just started. */
     public static CheckpointRun begun(
             int appId, long epoch, String provider, String root, String place, String appName, long atMs) {
         return new CheckpointRun(
                 appId, epoch, provider, root, place, appName, atMs, 0, "", 0, 0, false, false, 0, false);
     }
 
-    /** The same on top of the newest of these that lies beside it, if there is one: what that one has need not be written again. */
+    /** A copy that is incremental to the newest complete checkpoint with the same provider, root and app name, if any. */
     public CheckpointRun onTopOf(AppCheckpoints older) {
         long parent = older.complete().stream()
                 .filter(checkpoint -> checkpoint.provider().equals(provider)
@@ -59,12 +59,12 @@ public record CheckpointRun(
         return with(endedAtMs, failure, rows, bytes, isScheduled, isPaused, parent);
     }
 
-    /** The same on top of what that load has brought. */
+    /** A copy that is incremental to the file set of the given load. */
     public CheckpointRun onTopOfLoad(long loadId) {
         return with(endedAtMs, failure, rows, bytes, isScheduled, isPaused, loadId);
     }
 
-    /** The same, wanted by a schedule. */
+    /** A copy marked as started by a schedule. */
     public CheckpointRun scheduled() {
         return with(endedAtMs, failure, rows, bytes, true, isPaused, parentEpoch);
     }
@@ -73,7 +73,7 @@ public record CheckpointRun(
         return endedAtMs == 0;
     }
 
-    /** Empty while it is under way. */
+    /** Empty while the run is in progress. */
     public Optional<CheckpointOutcome> outcome() {
         if (isUnderWay()) {
             return Optional.empty();
@@ -92,7 +92,7 @@ public record CheckpointRun(
         return outcome().equals(Optional.of(CheckpointOutcome.FAILED));
     }
 
-    /** Why it has no result, for operators; empty if it is complete or under way. */
+    /** The failure or cancellation message for operators; empty if the run is complete or in progress. */
     public String reason() {
         return isCanceled ? "canceled by an operator" : failure;
     }

@@ -3,9 +3,9 @@ package dev.sluice.meta.state;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.common.rpc.Formats;
 
-/** What concerns the cluster as a whole. */
+/** Journal records about the cluster as a whole. */
 public sealed interface ClusterRecord extends MetaRecord {
-    /** The first record of all: the cluster has a name for ever. */
+    /** The first record of a journal. It gives the cluster its permanent id. */
     @JsonTypeName("cluster_created")
     record ClusterCreated(String clusterId, long atMs, FunctionLevel level) implements ClusterRecord {
         @Override
@@ -18,7 +18,7 @@ public sealed interface ClusterRecord extends MetaRecord {
         }
     }
 
-    /** All apps that are there were rebuilt from what replica servers hold; ids up to that one may be taken. */
+    /** All existing apps were rebuilt from the replica servers' disks. Ids up to {@code lastAppId} may be in use. */
     @JsonTypeName("cluster_rebuilt")
     record ClusterRebuilt(int lastAppId) implements ClusterRecord {
         @Override
@@ -32,7 +32,7 @@ public sealed interface ClusterRecord extends MetaRecord {
         }
     }
 
-    /** Every server reads that format version, so it is written from here on. There is no way back. */
+    /** Switches to a format version that every server can read. This is irreversible. */
     @JsonTypeName("format_raised")
     record FormatRaised(int format) implements ClusterRecord {
         @Override
@@ -50,7 +50,7 @@ public sealed interface ClusterRecord extends MetaRecord {
         }
     }
 
-    /** An operator said how much the meta server does by itself. */
+    /** An operator has set the function level. */
     @JsonTypeName("function_level_set")
     record FunctionLevelSet(FunctionLevel level) implements ClusterRecord {
         @Override

@@ -9,10 +9,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who serves a partition.
+ * The primary and the secondaries of a partition at one ballot.
  *
- * @param primary null while the partition was never configured
- * @param secondaries in the order of their addresses, without the primary
+ * @param primary null if the partition has never been configured
+ * @param secondaries sorted by address; excludes the primary
  */
 public record Configuration(
         Gpid gpid, Ballot ballot, @Nullable HostPort primary, List<HostPort> secondaries) {
@@ -28,7 +28,7 @@ public record Configuration(
         secondaries = secondaries.stream().sorted().toList();
     }
 
-    /** The primary first; empty while the partition was never configured. */
+    /** All members, primary first; empty if the partition has never been configured. */
     public List<HostPort> members() {
         if (primary == null) {
             return List.of();
@@ -52,7 +52,7 @@ public record Configuration(
         return new Configuration(gpid, ballot.next(), newPrimary, newSecondaries);
     }
 
-    /** The next configuration, with one secondary more. */
+    /** The next configuration, with an additional secondary. */
     public Configuration adding(HostPort secondary) {
         List<HostPort> more = new ArrayList<>(secondaries);
         more.add(secondary);

@@ -1,6 +1,6 @@
 package dev.sluice.meta.state;
 
-/** Hash of one part of the state: FNV-1a over its JSON, mixed so that sums of many stay apart. */
+/** Hashes one entity of the state: FNV-1a over its JSON, with a final mix so that sums of many hashes rarely collide. */
 final class EntityHash {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;

@@ -6,11 +6,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Ids of apps that a meta group gave whose journal is lost. Of an app that was not rebuilt then nobody knows whether it is
- * gone: a server that was away may have its only replicas.
+ * The app ids assigned by a meta group whose journal was lost. An app that was not rebuilt may still exist, because a server that was
+ * offline may hold its only replicas.
  *
- * @param lastId the highest that may have been given; 0 if no journal was ever lost
- * @param rebuilt those that were
+ * @param lastId the highest id that may have been assigned; 0 if no journal was ever lost
+ * @param rebuilt the ids of the apps that were rebuilt
  */
 record FormerApps(int lastId, SortedSet<Integer> rebuilt) {
     static final FormerApps NONE = new FormerApps(0, Set.of());

@@ -1,16 +1,16 @@
 package dev.sluice.meta.state;
 
-/** How much the meta server does by itself; an operator sets it. In growing order. */
+/** How much the meta server does automatically, in increasing order. Set by an operator. */
 public enum FunctionLevel {
-    /** Nothing but queries. */
+    /** Queries only. */
     STOPPED(100),
-    /** Nothing but queries. */
+    /** Queries only. */
     BLIND(200),
     /** Configurations do not change, and apps are not created. */
     FREEZED(300),
     /** Failures are repaired. */
     STEADY(400),
-    /** Failures are repaired, and primaries and replicas are spread evenly. */
+    /** Failures are repaired, and primaries and replicas are balanced. */
     LIVELY(500);
 
     private final int number;
@@ -19,7 +19,7 @@ public enum FunctionLevel {
         this.number = number;
     }
 
-    /** Its number on the wire. */
+    /** The wire value. */
     public int number() {
         return number;
     }

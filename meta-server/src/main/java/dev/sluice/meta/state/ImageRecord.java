@@ -3,14 +3,14 @@ package dev.sluice.meta.state;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.common.HostPort;
 
-/** What concerns images of the state. */
+/** Journal records about meta images. */
 public sealed interface ImageRecord extends MetaRecord {
     @Override
     default int since() {
         return 3;
     }
 
-    /** That member is to write an image of the state as it is after the entry in which this stands. */
+    /** Asks a member to write an image of the state as of the entry that contains this record. */
     @JsonTypeName("checkpoint_asked")
     record CheckpointAsked(long task, HostPort member, long atMs) implements ImageRecord {
         @Override
@@ -19,7 +19,7 @@ public sealed interface ImageRecord extends MetaRecord {
         }
     }
 
-    /** The image is there, and its digest is the one that the leader had at that index. */
+    /** The image has been written, and its digest matches the leader's at that index. */
     @JsonTypeName("checkpoint_made")
     record CheckpointMade(long task, long index, long digest, long bytes, long atMs) implements ImageRecord {
         @Override
@@ -28,7 +28,7 @@ public sealed interface ImageRecord extends MetaRecord {
         }
     }
 
-    /** There will be no image of that task. */
+    /** The task was abandoned without an image. */
     @JsonTypeName("checkpoint_given_up")
     record CheckpointGivenUp(long task, String why, long atMs) implements ImageRecord {
         @Override

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What one entry of the journal holds: records that were decided together.
+ * One journal entry: a batch of records that were decided together.
  *
- * @param format the oldest version that has all of the records
- * @param term in which the leader decided the records
- * @param batch number of the entry among those of one leader; only that leader looks at it
+ * @param format the lowest format version that supports all of the records
+ * @param term the term in which the leader decided the records
+ * @param batch the entry's sequence number, used only by the leader that proposed it
  */
 public record JournalEntry(int format, long term, long batch, List<MetaRecord> records) {
     private static final ObjectMapper MAPPER = RecordJson.mapper();
@@ -28,13 +28,13 @@ public record JournalEntry(int format, long term, long batch, List<MetaRecord> r
         return json(this);
     }
 
-    /** Throws {@link UnreadableEntryException} for an entry of a newer format, or one that is no entry at all. */
+    /** Throws {@link UnreadableEntryException} if the entry is malformed or has a newer format version. */
     public static JournalEntry fromBytes(byte[] bytes) {
         JournalEntry entry;
         try {
             entry = MAPPER.readValue(bytes, JournalEntry.class);
         } catch (IOException e) {
-            // That the format is newer says more than the first thing in it that is not known here.
+            // An unsupported format version is a more useful error than the first unknown field.
             requireKnown(formatOf(bytes));
             throw unreadable(bytes, e);
         }

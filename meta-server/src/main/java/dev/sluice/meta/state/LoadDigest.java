@@ -7,15 +7,15 @@ import dev.sluice.bulkload.load.app.PartitionLoad;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The part of the state's digest that loads make: one hash for each load, and one for each of its partitions. */
+/** The contribution of loads to the state digest: one hash per load, and one per partition of each load. */
 final class LoadDigest {
     private LoadDigest() {}
 
-    /** All of a load but its partitions. */
+    /** A load without its partitions. */
     private record Head(LoadPlan plan, AppPhase phase) {}
 
-    /** By how much the digest moves. What is the same object in both costs nothing. */
-    @SuppressWarnings("ReferenceEquality") // a different object with the same content only costs its hashes
+    /** The change in the digest. Objects shared by both loads are not hashed. */
+    @SuppressWarnings("ReferenceEquality") // an equal but distinct object only costs extra hashing
     static long difference(@Nullable AppLoad before, @Nullable AppLoad after) {
         if (before == after) {
             return 0;
@@ -40,7 +40,7 @@ final class LoadDigest {
         return sum;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a different object with the same content only costs two hashes
+    @SuppressWarnings("ReferenceEquality") // an equal but distinct object only costs two hashes
     private static boolean isSame(PartitionLoad one, PartitionLoad other) {
         return one == other;
     }

@@ -7,16 +7,16 @@ import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.PartitionLoad;
 import java.util.List;
 
-/** What concerns loads. */
+/** Journal records about loads. */
 public sealed interface LoadRecord extends MetaRecord {
     int appId();
 
-    /** True if the app's partitions are to do something else from here on. */
+    /** True if this record changes the directives of the app's partitions. */
     default boolean changesDirectives() {
         return true;
     }
 
-    /** A load begins; what was known of the app's last one is forgotten. */
+    /** Starts a load, replacing the app's previous load. */
     @JsonTypeName("load_started")
     record LoadStarted(LoadPlan plan) implements LoadRecord {
         @Override
@@ -30,7 +30,7 @@ public sealed interface LoadRecord extends MetaRecord {
             return state.withLoads(state.loads().with(load));
         }
 
-        /** How the partitions of an app stand when a load begins, by index. */
+        /** The initial load state of each partition of an app, by index. */
         public static List<PartitionLoad> partitions(MetaState state, int appId) {
             return state.partitionsOf(appId).stream()
                     .map(Partition::configuration)
@@ -40,7 +40,7 @@ public sealed interface LoadRecord extends MetaRecord {
         }
     }
 
-    /** Something is so in the load of that id. If the app has another by now, nothing changes. */
+    /** Applies a change to the load with the given id. No-op if the app has started another load since. */
     @JsonTypeName("load_changed")
     record LoadChanged(int appId, long loadId, LoadChange change) implements LoadRecord {
         @Override
@@ -50,7 +50,7 @@ public sealed interface LoadRecord extends MetaRecord {
 
         @Override
         public boolean changesDirectives() {
-            // That all are staged is what they were asked for; what they are to do next follows from a publish.
+            // Being staged only fulfills the current directive. The next directive follows from the publish.
             return !(change instanceof LoadChange.PartitionsStaged);
         }
 
@@ -64,7 +64,7 @@ public sealed interface LoadRecord extends MetaRecord {
         }
     }
 
-    /** The result of an app's last load is forgotten. */
+    /** Clears the result of an app's last load. */
     @JsonTypeName("load_cleared")
     record LoadCleared(int appId) implements LoadRecord {
         @Override

@@ -8,37 +8,37 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the group knows of the images of its state.
+ * The replicated bookkeeping for meta images.
  *
- * @param lastTask number of the last task that was given
- * @param task under way; null if there is none
- * @param image the last that was made; null before the first
- * @param failures the last one of each member that failed within {@link #REMEMBERED_MS} before the last task
+ * @param lastTask the id of the last assigned task
+ * @param task the task in progress; null if there is none
+ * @param image the latest image; null before the first
+ * @param failures the latest failure of each member that failed within {@link #REMEMBERED_MS} before the last task
  */
 public record MetaImages(
         long lastTask, @Nullable Task task, @Nullable Image image, SortedMap<HostPort, Failure> failures) {
     public static final MetaImages NONE = new MetaImages(0, null, null, Collections.emptySortedMap());
-    /** For so long a failure speaks against a member. */
+    /** How long a failure counts against a member. */
     public static final long REMEMBERED_MS = 3_600_000;
 
     /**
-     * One member is to write an image of the state that the record of the task made.
+     * The assignment of one member to write an image of the state as of the task's record.
      *
-     * @param atMs when it was given
+     * @param atMs when the task was assigned
      */
     public record Task(long id, HostPort member, long atMs) {}
 
     /**
-     * An image.
+     * A completed image.
      *
-     * @param member who wrote it
-     * @param index of the journal: it stands for all entries up to this one
-     * @param digest of the state
-     * @param atMs when it was done
+     * @param member the member that wrote it
+     * @param index the last journal index that it covers
+     * @param digest the digest of the state
+     * @param atMs completion time
      */
     public record Image(HostPort member, long index, long digest, long bytes, long atMs) {}
 
-    /** Why a member did not write the image that it was asked for. */
+    /** Why a member failed to write its assigned image. */
     public record Failure(String why, long atMs) {}
 
     public MetaImages {

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.sluice.common.rpc.Formats;
 
 /**
- * One change of the meta state, as it stands in the journal.
+ * One change of the meta state, as stored in the journal.
  *
- * <p>A record carries all that replaying it needs (times, ids, limits), and replaying reads nothing else. Its name in the
- * journal is its {@code JsonTypeName} and never changes; a field may be added with a value that stands for its absence, at which
- * it is left out.
+ * <p>A record carries everything that replay needs (times, ids, limits); replay reads nothing else. Its name in the journal is its {@code
+ * JsonTypeName} and must never change. A field may be added if it has a default value that means "absent" and is omitted from the JSON at
+ * that value.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "record")
 public sealed interface MetaRecord
@@ -16,7 +16,7 @@ public sealed interface MetaRecord
     /** Returns the state after this record. */
     MetaState replayOn(MetaState state);
 
-    /** The format version that brought this record: it is written only once the cluster writes that one. */
+    /** The format version that introduced this record. It is written only after the cluster has reached that version. */
     default int since() {
         return Formats.FIRST;
     }

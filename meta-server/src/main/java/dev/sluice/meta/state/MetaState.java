@@ -16,15 +16,15 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * All that the meta group has agreed on, as a value that never changes.
+ * The replicated state of the meta group, as an immutable value.
  *
- * <p>Replaying a record gives the next state and leaves this one as it is, so a reference is a snapshot, and a state made by
- * trying something out is simply dropped. A change costs the logarithm of the size of the map that it touches.
+ * <p>Replaying a record returns a new state, so a reference is a snapshot and a speculative state can simply be discarded. An update takes
+ * logarithmic time in the size of the map that it touches.
  *
- * <p>The digest is the sum of the hashes of all parts, kept on the way: two members at the same index of the journal have
- * the same one.
+ * <p>The digest is the sum of the hashes of all parts and is maintained incrementally. Two members at the same journal index have the same
+ * digest.
  *
- * <p>Every change of a configuration goes through {@link #withPartition}.
+ * <p>Every configuration change goes through {@link #withPartition}.
  */
 public final class MetaState {
     /** The state before the first record. */
@@ -77,7 +77,7 @@ public final class MetaState {
         digest = draft.digest;
     }
 
-    /** The same state, to make the next one from. */
+    /** A mutable copy from which to build the next state. */
     StateDraft draft() {
         return new StateDraft(
                 clusterId,
@@ -106,8 +106,8 @@ public final class MetaState {
     }
 
     /**
-     * Returns the state after a committed entry. One that was decided in another term than the journal gave it was decided
-     * on a state that was not the latest, and changes nothing.
+     * Returns the state after a committed entry. An entry that was decided in a term other than its journal term was based on stale state,
+     * and is ignored.
      */
     public MetaState replay(JournalEntry entry, long journalTerm) {
         return entry.term() == journalTerm ? replay(entry.records()) : this;
@@ -122,7 +122,7 @@ public final class MetaState {
         return functionLevel;
     }
 
-    /** By id, with those that were dropped and have not expired. */
+    /** All apps by id, including dropped apps that have not expired. */
     public Collection<App> apps() {
         return apps.values();
     }
@@ -137,28 +137,28 @@ public final class MetaState {
         return id == null ? Optional.empty() : findApp(id);
     }
 
-    /** Throws if there is no app of that id. */
+    /** Throws if no app has the given id. */
     public App requireApp(int appId) {
         return require(apps.get(appId), "app " + appId);
     }
 
-    /** The highest id that was ever given. */
+    /** The highest app id ever assigned. */
     public int lastAppId() {
         return lastAppId;
     }
 
-    /** True if there was an app of that id, and a record says that it is gone for good. */
+    /** True if the app once existed and the journal records that it was purged. */
     public boolean isExpired(int appId) {
         return appId <= lastAppId && !apps.containsKey(appId) && !formerApps.mayBeLeft(appId);
     }
 
-    /** By gpid, with those of dropped apps. */
+    /** All partitions by gpid, including those of dropped apps. */
     public Collection<Partition> partitions() {
         return partitions.values();
     }
 
-    /** True if neither an app nor a configuration has changed between the two; false may also mean that one was changed back. */
-    @SuppressWarnings("ReferenceEquality") // a different map with the same content only costs whoever asks some work
+    /** True if no app or configuration differs between the two states. May return false after a change that was reverted. */
+    @SuppressWarnings("ReferenceEquality") // an equal but distinct map only costs the caller extra work
     public boolean hasPartitionsOf(MetaState other) {
         return apps == other.apps && partitions == other.partitions;
     }
@@ -176,13 +176,13 @@ public final class MetaState {
         return partition;
     }
 
-    /** By index; empty for an app that is not there. */
+    /** The app's partitions by index; empty if the app does not exist. */
     public List<Partition> partitionsOf(int appId) {
         return List.copyOf(
                 partitions.subMap(new Gpid(appId, 0), new Gpid(appId + 1, 0)).values());
     }
 
-    /** By address: every replica server that ever registered. */
+    /** Every replica server that has ever registered, by address. */
     public Collection<Node> nodes() {
         return nodes.values();
     }
@@ -191,12 +191,12 @@ public final class MetaState {
         return Optional.ofNullable(nodes.get(address));
     }
 
-    /** The last load of each app, under way or ended. */
+    /** The latest load of each app, in progress or ended. */
     public Loads loads() {
         return loads;
     }
 
-    /** The last save of each app, under way or ended. */
+    /** The latest checkpoint run of each app, in progress or ended. */
     public Collection<CheckpointRun> saves() {
         return saves.values();
     }
@@ -205,17 +205,17 @@ public final class MetaState {
         return Optional.ofNullable(saves.get(appId));
     }
 
-    /** Of each app that has some, or a schedule for them. */
+    /** One entry for each app that has checkpoints or a schedule. */
     public Collection<AppCheckpoints> appCheckpoints() {
         return appCheckpoints.values();
     }
 
-    /** Those that are remembered of an app, maybe none. */
+    /** The tracked checkpoints of an app; never null. */
     public AppCheckpoints checkpointsOf(int appId) {
         return appCheckpoints.getOrDefault(appId, AppCheckpoints.none(appId));
     }
 
-    /** True if that set is a checkpoint whose files are being deleted. */
+    /** True if the source is a checkpoint whose files are being deleted. */
     public boolean isGivenUp(LoadSource source) {
         return appCheckpoints().stream()
                 .flatMap(ofApp -> ofApp.made().stream())
@@ -232,12 +232,12 @@ public final class MetaState {
         return digest;
     }
 
-    /** What the group knows of the images of its state. */
+    /** The bookkeeping for meta images. */
     public MetaImages checkpoints() {
         return checkpoints;
     }
 
-    /** The ids of apps that a lost journal gave. */
+    /** The app ids assigned by a lost journal. */
     FormerApps formerApps() {
         return formerApps;
     }
@@ -259,7 +259,7 @@ public final class MetaState {
     MetaState withFormat(int raised) {
         StateDraft next = draft();
         next.format = raised;
-        // The first has no part: a state that never had another has the digest that it had before there were versions.
+        // The first version is not hashed, so that its digest matches releases that had no format version.
         next.moveDigest("format", format == Formats.FIRST ? null : format, raised == Formats.FIRST ? null : raised);
         return next.done();
     }
@@ -274,7 +274,7 @@ public final class MetaState {
         return next.done();
     }
 
-    /** The apps that are here were rebuilt after the loss of a meta group, which gave ids up to that one. */
+    /** Marks the existing apps as rebuilt after the loss of a meta group that assigned ids up to {@code lastId}. */
     MetaState withFormerApps(int lastId) {
         if (lastId < lastAppId) {
             throw new IllegalArgumentException("app id " + lastAppId + " was given, which is above " + lastId);
@@ -345,7 +345,7 @@ public final class MetaState {
         return next.done().withLoads(loads.without(appId));
     }
 
-    /** The one door through which a configuration changes. */
+    /** The only way to change a configuration. */
     MetaState withPartition(Partition partition) {
         requireApp(partition.gpid().appId());
         StateDraft next = draft();
@@ -354,7 +354,7 @@ public final class MetaState {
         return next.done().withLoadIn(partition.configuration());
     }
 
-    /** A load knows the configurations of its partitions: a member that is new takes back that all are staged. */
+    /** Tells a running load about a new configuration. A new member resets the partition's staged status. */
     private MetaState withLoadIn(Configuration configuration) {
         int appId = configuration.gpid().appId();
         AppLoad load =
@@ -369,7 +369,7 @@ public final class MetaState {
                 configuration.members())));
     }
 
-    /** With other loads. The digest moves by what is different in each load, not by whole loads. */
+    /** Replaces the loads. The digest is updated from the differences within each load, without rehashing whole loads. */
     MetaState withLoads(Loads changed) {
         StateDraft next = draft();
         next.loads = changed;
@@ -390,7 +390,7 @@ public final class MetaState {
         return next.done();
     }
 
-    /** With others of an app that is there. */
+    /** Replaces an app's checkpoints. No-op if the app does not exist. */
     MetaState withAppCheckpoints(AppCheckpoints changed) {
         int appId = changed.appId();
         if (!apps.containsKey(appId)) {

@@ -3,17 +3,17 @@ package dev.sluice.meta.state;
 import dev.sluice.common.HostPort;
 
 /**
- * A replica server that has registered.
+ * A registered replica server.
  *
- * @param incarnation of the run that is taken into account: what earlier runs may have lost has been dealt with; {@link #NO_RUN}
- *     once it is forgotten
- * @param registeredMs since 1970
+ * @param incarnation the accepted incarnation, for which possible data loss by earlier ones has been handled; {@link #NO_RUN} once the node
+ *     is forgotten
+ * @param registeredMs Unix time
  */
 public record Node(HostPort address, long incarnation, long registeredMs) {
-    /** No run has this incarnation, so any that comes has to register. */
+    /** Matches no real incarnation, so a returning server has to register again. */
     public static final long NO_RUN = 0;
 
-    /** True if an operator has said that it is gone for good, and it has not come back. */
+    /** True if an operator has removed the node permanently and it has not registered since. */
     public boolean isForgotten() {
         return incarnation == NO_RUN;
     }

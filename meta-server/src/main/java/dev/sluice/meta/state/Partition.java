@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition: its configuration, and who left it lately.
+ * A partition's configuration and its recently removed members.
  *
- * @param lastDrops the newest last, at most {@link #LAST_DROPS_MAX}; no member is among them
+ * @param lastDrops newest last, at most {@link #LAST_DROPS_MAX}; never includes a current member
  * @param voters while the partition is suspended, the members of its last configuration that accepted writes; otherwise empty
  */
 public record Partition(
@@ -25,9 +25,9 @@ public record Partition(
     static final int LAST_DROPS_MAX = 6;
 
     /**
-     * A node left the configuration.
+     * The removal of a node from the configuration.
      *
-     * @param atMs since 1970
+     * @param atMs Unix time
      */
     public record Drop(HostPort node, long atMs) {}
 
@@ -56,7 +56,7 @@ public record Partition(
         return configuration.secondaries();
     }
 
-    /** True if it never had a configuration: no replica of it has data. */
+    /** True if the partition has never had a configuration, so no replica has data. */
     public boolean isUnconfigured() {
         return configuration.primary() == null;
     }

@@ -5,12 +5,12 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import java.util.List;
 
-/** What concerns the configurations of partitions. */
+/** Journal records about partition configurations. */
 public sealed interface PartitionRecord extends MetaRecord {
     /**
-     * Partitions have new configurations.
+     * Installs new partition configurations.
      *
-     * @param atMs since 1970
+     * @param atMs Unix time
      */
     @JsonTypeName("partitions_configured")
     record PartitionsConfigured(long atMs, List<Configuration> configurations) implements PartitionRecord {

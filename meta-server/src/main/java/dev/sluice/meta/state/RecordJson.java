@@ -20,7 +20,7 @@ import dev.sluice.common.HostPort;
 import java.io.IOException;
 import java.util.function.Function;
 
-/** How records are written as JSON: by the names of their fields, small values as text. */
+/** The JSON encoding of records: fields by name, small value types as strings. */
 final class RecordJson {
     private RecordJson() {}
 
@@ -37,7 +37,7 @@ final class RecordJson {
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .build();
-        // Records are their components: a method that happens to be named isX is not a part of them.
+        // Serialize only record components. A method that happens to be named isX is not a property.
         mapper.setVisibility(mapper.getSerializationConfig()
                 .getDefaultVisibilityChecker()
                 .withIsGetterVisibility(JsonAutoDetect.Visibility.NONE)

@@ -3,16 +3,16 @@ package dev.sluice.meta.state;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * What an operator wants of the checkpoints of an app that are written by themselves.
+ * An app's schedule and retention policy for automatic checkpoints.
  *
  * @param provider name of a {@code [block_service.<name>]} section
- * @param root that they lie below, see {@link Checkpoint#root}
- * @param place where that is, as a person would look for it
- * @param sinceMs when these times were set, since 1970
- * @param keep so many of the newest stay
- * @param keepMs each stays at least so long
- * @param isOff none is written for now
- * @param policy the backup policy of Pegasus' kind that it is of, or empty
+ * @param root the root directory, see {@link Checkpoint#root}
+ * @param place the human-readable location
+ * @param sinceMs Unix time at which {@code times} was set
+ * @param keep the number of newest checkpoints to retain
+ * @param keepMs the minimum retention time of each checkpoint
+ * @param isOff whether the schedule is disabled
+ * @param policy the Pegasus backup policy that the schedule belongs to, or empty
  * @param fullEveryMs the first checkpoint of each such period since 1970 reuses no files; 0: never
  */
 public record Schedule(
@@ -43,7 +43,7 @@ public record Schedule(
         this(provider, root, place, times, sinceMs, keep, keepMs, isOff, policy, 0);
     }
 
-    /** True if a checkpoint that starts now must not reuse the files of one that started then. */
+    /** True if a checkpoint that starts at {@code nowMs} must not reuse the files of one that started at {@code previousMs}. */
     public boolean wantsFull(long previousMs, long nowMs) {
         return fullEveryMs > 0 && previousMs / fullEveryMs != nowMs / fullEveryMs;
     }
@@ -52,7 +52,7 @@ public record Schedule(
         return new Schedule(provider, root, place, times, ms, keep, keepMs, isOff, policy, fullEveryMs);
     }
 
-    /** @param takenAtMs when the last one was begun; 0: there was none */
+    /** The next due time after a checkpoint that started at {@code takenAtMs}, which is 0 if there was none. */
     long nextAfter(long takenAtMs) {
         if (times.everyMs() > 0) {
             return takenAtMs == 0 ? sinceMs : takenAtMs + times.everyMs();

@@ -7,11 +7,11 @@ import java.time.ZoneId;
 import java.util.List;
 
 /**
- * How often, or at which times of the day.
+ * When a schedule fires: at a fixed interval or at times of day.
  *
- * @param everyMs from the beginning of one to that of the next; 0: at times of the day
- * @param minutesOfDay since midnight, as they were named
- * @param zone of these, such as {@code Europe/Berlin}; empty without them
+ * @param everyMs the interval between starts; 0 if times of day are used
+ * @param minutesOfDay minutes since midnight, in the order given
+ * @param zone their time zone, such as {@code Europe/Berlin}; empty with an interval
  */
 public record ScheduleTimes(long everyMs, List<Integer> minutesOfDay, String zone) {
     private static final int HOUR = 60;
@@ -29,7 +29,7 @@ public record ScheduleTimes(long everyMs, List<Integer> minutesOfDay, String zon
         return new ScheduleTimes(0, minutesOfDay, zone.getId());
     }
 
-    /** The first of the times behind that moment. One that a change of the clocks leaves out comes that much later. */
+    /** The first scheduled time after {@code ms}. A time in a daylight saving gap is delayed by the length of the gap. */
     long timeOfDayAfter(long ms) {
         ZoneId of = ZoneId.of(zone);
         LocalDate day = Instant.ofEpochMilli(ms).atZone(of).toLocalDate();
@@ -47,7 +47,7 @@ public record ScheduleTimes(long everyMs, List<Integer> minutesOfDay, String zon
         return next;
     }
 
-    /** About so many in that time. */
+    /** The approximate number of runs in a period of {@code ms}. */
     public long countIn(long ms) {
         return everyMs > 0 ? ms / everyMs : ms * minutesOfDay.size() / DAY_MS;
     }

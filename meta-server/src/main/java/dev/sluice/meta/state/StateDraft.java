@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 
-/** The parts of the next state, to be set one by one; the others are those of the state before. */
+/** A mutable builder for the next state. Fields that are not set keep the values of the previous state. */
 final class StateDraft {
     String clusterId;
     FunctionLevel functionLevel;
@@ -55,7 +55,7 @@ final class StateDraft {
         this.digest = digest;
     }
 
-    /** One part is another now; null stands for one that the digest does not count. */
+    /** Updates the digest for a replaced part. Null means that the part does not contribute to the digest. */
     void moveDigest(String kind, @Nullable Object before, @Nullable Object after) {
         if (!Objects.equals(before, after)) {
             digest += after == null ? 0 : EntityHash.of(kind, after);

@@ -19,7 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A state as lines of JSON, one for each of its parts, so that neither writing nor reading needs a second copy of it. */
+/** Streams a state as JSON lines, one per part, so that neither writing nor reading needs a second copy of the state. */
 public final class StateLines {
     private static final ObjectMapper MAPPER = RecordJson.mapper();
 
@@ -42,12 +42,12 @@ public final class StateLines {
                 + state.appCheckpoints().size();
     }
 
-    /** Hears the lines of a state, without their ends. */
+    /** Receives the lines of a state, without line terminators. */
     public interface Sink {
         void line(byte[] line) throws IOException;
     }
 
-    /** Makes the lines one after the other; none is kept. */
+    /** Writes the lines one at a time, without buffering them. */
     public static void write(MetaState state, Sink sink) throws IOException {
         write(
                 new ClusterPart(
@@ -86,7 +86,7 @@ public final class StateLines {
         sink.line(JournalEntry.json(part));
     }
 
-    /** Takes the next line. */
+    /** Parses the next line. */
     public void add(byte[] line) throws IOException {
         StatePart part = MAPPER.readValue(line, StatePart.class);
         if (part instanceof ClusterPart cluster) {
@@ -130,7 +130,7 @@ public final class StateLines {
         }
     }
 
-    /** The state whose lines these were. */
+    /** Returns the state built from the added lines. */
     public MetaState finish() {
         endLoad();
         return draft.done().withLoads(new Loads(lastTick, loads));

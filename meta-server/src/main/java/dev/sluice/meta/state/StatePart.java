@@ -6,10 +6,10 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.PartitionLoad;
 
-/** A line of an image of the state. Its name there is its {@code JsonTypeName} and never changes. */
+/** One line of a meta image. Its stored name is its {@code JsonTypeName} and must never change. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "part")
 sealed interface StatePart {
-    /** All that is there once; the first line. */
+    /** The cluster-wide values; always the first line. */
     @JsonTypeName("cluster")
     record ClusterPart(
             String clusterId,
@@ -34,7 +34,7 @@ sealed interface StatePart {
     @JsonTypeName("load")
     record LoadPart(LoadPlan plan, AppPhase phase) implements StatePart {}
 
-    /** The next partition of the load before. */
+    /** The next partition of the preceding load. */
     @JsonTypeName("load_partition")
     record LoadPartitionPart(PartitionLoad partition) implements StatePart {}
 

@@ -1,8 +1,8 @@
 /**
- * What the meta group has agreed on: {@link dev.sluice.meta.state.MetaState}, and the records that change it.
+ * The replicated meta state and the journal records that change it. Start with {@link dev.sluice.meta.state.MetaState}.
  *
- * <p>Only replaying a record makes a new state. Nothing here does I/O, starts a thread, reads a clock or draws a random
- * number, so that every member that replays the same journal has the same state; a digest compares them.
+ * <p>Only replaying a record creates a new state. Nothing here does I/O, starts a thread, reads a clock or draws a random number, so all
+ * members that replay the same journal reach the same state. A digest verifies this.
  */
 @NullMarked
 package dev.sluice.meta.state;
