@@ -11,14 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Spreads primaries and replicas: of each app, and of all apps where that costs no app its evenness.
+ * Balances primaries and replicas within each app, and across all apps where that unbalances no app.
  *
- * <p>Primaries are switched as long as that helps; only then is anything copied. Every move makes the spread better, or makes
- * one that does possible, so from any placement there is an end, and then silence. Nodes that are not alive, apps that are not
- * whole and partitions that are held are left as they are.
+ * <p>Replicas are copied only when switching primaries no longer helps. Every move improves the balance or enables a move that does, so
+ * balancing converges from any placement. Nodes that are not live, unhealthy apps and held partitions are left alone.
  */
 public final class Balancer {
-    /** Returns the moves to begin now. */
+    /** Returns the moves to start now. */
     public Map<Gpid, Move> plan(MetaState state, ClusterView view, Situation situation) {
         Map<Gpid, Move> planned = new LinkedHashMap<>();
         int free = situation.movesMax() - situation.moves().size();
@@ -27,7 +26,7 @@ public final class Balancer {
         }
         Layout layout = Layout.of(state, view, situation);
         while (planned.size() < free && planSwitch(layout, view, situation, planned)) {
-            // Each is tried out on the layout.
+            // planSwitch applies each move to the layout.
         }
         boolean isSwitching = !planned.isEmpty()
                 || situation.moves().values().stream().anyMatch(move -> move.kind() == Kind.MOVE_PRIMARY);
@@ -35,7 +34,7 @@ public final class Balancer {
                 && !situation.onlyPrimaries()
                 && planned.size() < free
                 && planCopy(layout, view, situation, planned)) {
-            // As above.
+            // planCopy applies each move to the layout.
         }
         return planned;
     }

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the next replica to copy: from a node to one that has at least two fewer of the app; if the app is even, to one that
- * has one fewer of the app and at least two fewer of all. Either makes a sum of squares fall, so this ends.
+ * Finds the next replica to copy. The target has at least two fewer replicas of the app than the source or, in a balanced app, one fewer of
+ * the app and at least two fewer in total. Both cases reduce a sum of squares, which guarantees termination.
  */
 final class Copies {
     private Copies() {}
 
-    /** The partition of which one node is to have the replica instead of the other. */
+    /** A replica of a partition to move from one node to another. */
     record Copy(Configuration configuration, HostPort from, HostPort to) {}
 
     static Optional<Copy> next(AppLayout app, Layout layout) {
@@ -41,7 +41,7 @@ final class Copies {
         return pairs.stream().flatMap(pair -> find(pair, movable).stream()).findFirst();
     }
 
-    /** A secondary rather than a primary: nobody notices when it goes. */
+    /** Prefers a secondary, whose removal clients do not notice. */
     private static Optional<Copy> find(Pair pair, List<Configuration> movable) {
         return movable.stream()
                 .filter(now -> now.hasMember(pair.from()) && !now.hasMember(pair.to()))

@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Who carries what once all that is under way is done. Belongs to one plan, which tries its moves out on it.
+ * The replica placement after all moves in progress have completed. Each plan simulates its moves on its own instance.
  *
- * <p>Only apps that are whole take part: of all others nobody knows yet where their replicas will be.
+ * <p>Only healthy apps are balanced, because the final placement of the others is not known yet.
  */
 final class Layout {
     private final List<HostPort> nodes;
@@ -59,7 +59,7 @@ final class Layout {
         }
     }
 
-    /** All members are there and serve, and none is missing. */
+    /** True if the partition is fully replicated and all members are live and serving. */
     private static boolean isWhole(App app, Partition partition, ClusterView view) {
         Configuration configuration = partition.configuration();
         return configuration.members().size() == app.maxReplicaCount()
@@ -76,7 +76,7 @@ final class Layout {
                 .isPresent();
     }
 
-    /** That may carry replicas, by address. */
+    /** The nodes that may hold replicas, sorted by address. */
     List<HostPort> nodes() {
         return nodes;
     }
@@ -85,12 +85,12 @@ final class Layout {
         return apps.values();
     }
 
-    /** Of all apps, whole or not. */
+    /** The counts over all apps, healthy or not. */
     Tally total() {
         return total;
     }
 
-    /** Counts a move as done. */
+    /** Applies a move to the layout as if it had completed. */
     void tryOut(AppLayout app, Gpid gpid, Move move) {
         Configuration before = app.take(gpid);
         total.remove(before);
@@ -129,7 +129,7 @@ final class Layout {
         }
     }
 
-    /** One app. */
+    /** The placement of one app. */
     static final class AppLayout {
         private final int appId;
         private final Tally tally = new Tally();

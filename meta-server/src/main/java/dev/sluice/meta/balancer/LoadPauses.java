@@ -12,8 +12,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Which partitions do not move because of a load: those of an app that is loading, as long as the load gets on. A load that
- * rests or hangs holds nothing up for longer than the pause, so nobody has to switch balancing on again.
+ * Pauses the balancing of an app's partitions while its load makes progress. A paused or stuck load blocks balancing only until the pause
+ * expires, so an operator never has to re-enable it.
  */
 public final class LoadPauses {
     private static final long PAUSE_MS = 30_000;
@@ -22,13 +22,13 @@ public final class LoadPauses {
 
     private record Pause(long untilMs, long progress) {}
 
-    /** Loads that are under way when a leader begins count as getting on. */
+    /** Treats the loads that are running when this server becomes leader as making progress. */
     public void onLeading(MetaState state, long nowMs) {
         pauses.clear();
         state.loads().byApp().keySet().forEach(appId -> onChange(state, appId, nowMs));
     }
 
-    /** A load got on, or ended. */
+    /** Called when a load has progressed or ended. */
     public void onChange(MetaState state, int appId, long nowMs) {
         boolean isLoading = isLoading(state, appId);
         pauses.keySet().removeIf(gpid -> (gpid.appId() == appId && !isLoading) || state.isExpired(gpid.appId()));
@@ -40,7 +40,7 @@ public final class LoadPauses {
         }
     }
 
-    /** A replica says how its group's load stands. */
+    /** Extends a partition's pause if the report shows load progress. */
     public void onReport(ReplicaReport report, long nowMs) {
         PartitionLoadReport load = report.getLoad();
         Pause before = pauses.get(Wire.gpid(report.getGpid()));
@@ -58,7 +58,7 @@ public final class LoadPauses {
         }
     }
 
-    /** True while the partition is not to move. */
+    /** True while the partition must not be moved. */
     public boolean isPaused(MetaState state, Gpid gpid, long nowMs) {
         Pause pause = pauses.get(gpid);
         return pause != null && nowMs < pause.untilMs && isLoading(state, gpid.appId());

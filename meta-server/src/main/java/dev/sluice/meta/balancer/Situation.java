@@ -7,17 +7,17 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What a balancer has to respect.
+ * The constraints on one run of the balancer.
  *
- * @param moves under way; they count as done, and against the most
- * @param held partitions that are not to move now
- * @param movesMax moves under way at a time
- * @param onlyPrimaries primaries switch, and nothing is copied
- * @param inTurn while partitions of an app move, those of others do not begin to
+ * @param moves the moves in progress; they are treated as completed and count toward {@code movesMax}
+ * @param held selects the partitions that must not move now
+ * @param movesMax the maximum number of concurrent moves
+ * @param onlyPrimaries only switch primaries, never copy replicas
+ * @param inTurn move the partitions of one app at a time
  */
 public record Situation(
         Map<Gpid, Move> moves, Predicate<Gpid> held, int movesMax, boolean onlyPrimaries, boolean inTurn) {
-    /** True if a partition of that app may begin to move, beside those that are planned. */
+    /** True if a partition of the app may start moving in addition to the planned moves. */
     boolean isTurnOf(int appId, Map<Gpid, Move> planned) {
         return !inTurn
                 || (moves.isEmpty() && planned.isEmpty())

@@ -18,19 +18,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the next primary to switch.
  *
- * <p>Nodes are joined where one leads a partition of which the other is a secondary: there a primary can go. From a node to
- * one that leads at least two fewer of the app a chain of switches evens them out, each node between gives one and takes one.
- * The shortest chain is taken, its last switch first: then every node between leads exactly one fewer than the first and one
- * more than the last, so the switch leaves the spread as it is and a shorter chain behind. With each chain the sum of the
- * squares falls, so this ends.
+ * <p>The nodes form a graph with an edge from each partition's primary to each of its secondaries. A path to a node with at least two fewer
+ * primaries of the app is a chain of switches that evens out its ends, while each intermediate node gains one primary and loses one. The
+ * shortest path is chosen and its last switch is made first. Every intermediate node then has exactly one primary fewer than the first node
+ * and one more than the last, so the switch preserves the distribution and leaves a shorter path. Each completed chain reduces the sum of
+ * squares, which guarantees termination.
  *
- * <p>An app that is even that way may still be moved about without making it uneven, where that evens out the nodes over all
- * apps.
+ * <p>In a balanced app, a primary is still switched if that keeps the app balanced and improves the balance across all apps.
  */
 final class Switches {
     private Switches() {}
 
-    /** The partition whose primary goes to that node. */
+    /** A partition and its new primary. */
     record Switch(Configuration configuration, HostPort to) {}
 
     static Optional<Switch> next(AppLayout app, Layout layout) {
@@ -62,7 +61,7 @@ final class Switches {
         return Optional.ofNullable(best).map(Chain::last);
     }
 
-    /** The shortest chain from that node to one that leads at least two fewer; of these, to the one that leads the fewest. */
+    /** The shortest path to a node with at least two fewer primaries. Ties go to the node with the fewest. */
     private static @Nullable Chain shortest(
             HostPort from, Tally tally, Map<HostPort, Map<HostPort, Configuration>> ways) {
         Set<HostPort> seen = new HashSet<>();

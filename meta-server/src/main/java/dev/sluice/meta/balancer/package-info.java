@@ -1,8 +1,8 @@
 /**
- * Decides which replicas move so that every node carries the same.
+ * Plans the moves that spread replicas and primaries evenly over the nodes. Start with {@link dev.sluice.meta.balancer.Balancer}.
  *
- * <p>Pure: state, what is known of the nodes and what is under way go in, {@linkplain dev.sluice.meta.guardian.Move moves} come
- * out; the guardian carries them out. Nothing here does I/O, starts a thread, reads a clock or draws a random number.
+ * <p>A pure function from the state, the node view and the moves in progress to new {@linkplain dev.sluice.meta.guardian.Move moves}, which
+ * the guardian executes. Nothing here does I/O, starts a thread, reads a clock or draws a random number.
  */
 @NullMarked
 package dev.sluice.meta.balancer;

@@ -4,7 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.MetaState;
 
-/** Has a say in whether a learner that caught up may become a member; pure. */
+/** Can veto the promotion of a caught-up learner to a member. Must be free of side effects. */
 @FunctionalInterface
 public interface Admission {
     /** Admits every learner. */

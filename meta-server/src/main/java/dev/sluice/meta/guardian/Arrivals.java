@@ -15,22 +15,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Settles what new runs of replica servers mean for the configurations that they are in.
+ * Updates the configurations of restarted replica servers before they are registered.
  *
- * <p>A new run may have lost what was not fsynced. So it leaves every configuration that has a live member, and comes back as
- * a learner. While a silent member may be alive, it waits. When every other member is dead, failed, or arriving too, an
- * {@link Election} chooses the primary. If its voters have not answered yet, the partition is suspended, and the node is registered for
- * its other partitions.
+ * <p>A restarted server may have lost unsynced writes, so it is removed from every configuration that has a live member and rejoins as a
+ * learner. The decision waits while a silent member may be alive. When every other member is dead, failed, or arriving too, an {@link
+ * Election} chooses the primary. If its voters have not answered yet, the partition is suspended, and the node is registered for its other
+ * partitions.
  *
- * <p>A dropped app takes no writes and has no learners, so nothing would add a member back. Its members stay unless they have lost
- * data, and {@link Recall} compares their copies later.
+ * <p>A dropped app takes no writes and has no learners, so nothing would add a member back. Its members stay unless they have lost data,
+ * and {@link Recall} compares their copies later.
  *
- * <p>A node is registered once nothing of this is open for it.
+ * <p>A node is registered once none of its partitions is undecided.
  */
 public final class Arrivals {
     private Arrivals() {}
 
-    /** Returns the records that settle what can be settled now. */
+    /** Returns the records for everything that can be decided now. */
     public static List<MetaRecord> settle(MetaState state, ClusterView view, int minReplicaCount) {
         List<HostPort> arriving = view.nodes().keySet().stream()
                 .filter(node -> view.standing(node) == Standing.ARRIVING)

@@ -8,13 +8,13 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * What the leader knows that no record says.
+ * The leader's unjournaled knowledge of the nodes.
  *
- * @param wallMs now, since 1970
+ * @param wallMs the current Unix time
  * @param nodes every node that is registered or arriving
  */
 public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
-    /** Dead if it is not known. */
+    /** The node's status; {@code DEAD} for an unknown node. */
     public Standing standing(HostPort node) {
         NodeView view = nodes.get(node);
         return view == null ? Standing.DEAD : view.standing();
@@ -24,24 +24,24 @@ public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
         return standing(node) == Standing.LIVE;
     }
 
-    /** True if its last run has said that it serves no more. */
+    /** True if the node's latest incarnation has announced its departure. */
     public boolean hasLeft(HostPort node) {
         NodeView view = nodes.get(node);
         return view != null && view.hasLeft();
     }
 
-    /** Nodes that may be given replicas. */
+    /** The nodes that can be assigned replicas. */
     public List<HostPort> liveNodes() {
         return nodes.keySet().stream().filter(this::isLive).toList();
     }
 
-    /** What the node said of its replica in its present run. */
+    /** The node's latest report on the replica, from its current incarnation. */
     public Optional<ReplicaView> findReplica(HostPort node, Gpid gpid) {
         NodeView view = nodes.get(node);
         return view == null ? Optional.empty() : view.findReplica(gpid);
     }
 
-    /** True if the node has said under the partition's current ballot that its replica cannot serve. */
+    /** True if the node has reported the replica as failed under the partition's current ballot. */
     boolean hasFailed(HostPort node, Partition partition) {
         return findReplica(node, partition.gpid())
                 .filter(replica -> replica.isFailed() && replica.ballot().equals(partition.ballot()))

@@ -60,7 +60,7 @@ public final class Election {
         return resumed.isEmpty() ? List.of() : List.of(new PartitionsConfigured(view.wallMs(), resumed));
     }
 
-    /** The members, and for a single member that could not accept writes also the servers that left it alone. */
+    /** The members. For a sole member that could not accept writes, also the servers that were removed last. */
     static List<HostPort> voters(App app, Partition partition, int minReplicaCount) {
         List<HostPort> voters = new ArrayList<>(partition.configuration().members());
         List<Partition.Drop> drops = partition.lastDrops();

@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Orders nodes by what their replica of one partition has: ballot, then prepared decree; the best is the greatest. */
+/** Ranks nodes by their replica of one partition: by ballot, then by prepared decree. The best node compares greatest. */
 final class Fitness {
     private Fitness() {}
 
-    /** No two are equal. */
+    /** A total order that breaks ties by address. */
     static Comparator<HostPort> of(Gpid gpid, ClusterView view) {
         return byData(gpid, view)
                 .thenComparing(Comparator.<HostPort>naturalOrder().reversed());

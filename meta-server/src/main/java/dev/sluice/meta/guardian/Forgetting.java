@@ -7,11 +7,11 @@ import dev.sluice.meta.state.Partition;
 import java.util.List;
 import java.util.Optional;
 
-/** Says whether a replica server may be forgotten: only one that serves nothing, and that no partition waits for. */
+/** Checks whether a replica server may be removed permanently: it must serve nothing, and no partition may depend on it. */
 public final class Forgetting {
     private Forgetting() {}
 
-    /** Why it may not, in words for an operator. */
+    /** The operator-facing reason for refusing; empty if the server may be forgotten. */
     public static Optional<String> findObstacle(HostPort node, MetaState state, ClusterView view) {
         if (state.findNode(node).isEmpty()) {
             return Optional.of(node + " is no replica server of this cluster: expected an address as 'nodes' shows it");

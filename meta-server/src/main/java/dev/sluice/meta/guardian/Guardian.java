@@ -24,24 +24,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps every partition at its number of members, with one primary.
+ * Plans the configuration changes that keep every partition at its replica count, with one primary.
  *
- * <p>A partition is looked at in this order, and at most one new configuration comes out:
+ * <p>These cases are checked in order, and yield at most one new configuration per partition:
  *
  * <ol>
- *   <li>never configured: members at once, spread over the live nodes; nobody has data yet;
- *   <li>the primary is dead or failed: the best live secondary takes over, by ballot, then by prepared decree; without one the
- *       partition waits, for only a member may become primary;
- *   <li>secondaries that are dead, failed, unreachable for the primary or too many leave, while the primary lives;
- *   <li>a learner that caught up becomes a secondary;
- *   <li>short of members: a learner is chosen, at best a node that left lately and still has the replica. A dead node gets
- *       some time to come back before another takes its place;
- *   <li>complete, or with what learns under way: a {@link Move} goes on. A primary is switched only once it has confirmed that
- *       it serves no more.
+ *   <li>Never configured: all members are assigned at once across the live nodes, since there is no data yet.
+ *   <li>The primary is dead or failed: the best live secondary, by ballot and then by prepared decree, takes over. Without one the partition waits, because only a member may become primary.
+ *   <li>While the primary is live, secondaries that are dead, failed, unreachable from the primary or surplus are removed.
+ *   <li>A learner that has caught up becomes a secondary.
+ *   <li>Under-replicated: a learner is chosen, preferably a recent member that still has the replica. A dead node is replaced only after a delay, in case it returns.
+ *   <li>Fully replicated, or with learners assigned: a {@link Move} advances. A primary is switched only after it has confirmed that it stopped serving.
  * </ol>
  *
- * <p>A member that is silent or arriving holds everything up that depends on it; {@link Arrivals} settles the latter, and an {@link Election} resumes a suspended partition. One that has
- * said farewell counts as dead at once, where enough others stay.
+ * <p>A silent or arriving member blocks every decision that depends on it. {@link Arrivals} handles arriving members, and an {@link
+ * Election} resumes a suspended partition. A member that has announced its departure counts as dead at once if enough others remain.
  */
 public final class Guardian {
     private static final int STAYING_MEMBERS_MIN = 2;
@@ -49,16 +46,16 @@ public final class Guardian {
     private final long replaceDelayMs;
     private final Admission admission;
 
-    /** @param replaceDelayMs how long a node that left a configuration may stay away before another takes its place */
+    /** Creates a guardian that waits {@code replaceDelayMs} for a removed member to return before replacing it. */
     public Guardian(long replaceDelayMs, Admission admission) {
         this.replaceDelayMs = replaceDelayMs;
         this.admission = admission;
     }
 
     /**
-     * Looks at these partitions.
+     * Plans the next step for the given partitions.
      *
-     * @param wishes of all partitions, as they are now
+     * @param wishes the current learners, moves and handovers of all partitions
      */
     public Plan plan(MetaState state, Collection<Gpid> partitions, ClusterView view, Wishes wishes) {
         Round round = new Round(state, view, wishes);
@@ -81,7 +78,7 @@ public final class Guardian {
                 round.againAtMs == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(round.againAtMs));
     }
 
-    /** One call of {@link #plan}: what it has decided so far counts for what it decides next. */
+    /** The working state of one call of {@link #plan}. Later decisions take earlier ones into account. */
     private final class Round {
         private final MetaState state;
         private final ClusterView view;
@@ -139,7 +136,7 @@ public final class Guardian {
             }
         }
 
-        /** True if there is nothing to do, as mostly: all members are there, serve, and nothing moves. */
+        /** The common case: all members are present and serving, and no move is in progress. */
         private boolean isComplete(App app, Partition partition, HostPort primary) {
             List<HostPort> members = partition.configuration().members();
             if (members.size() != app.maxReplicaCount() || wishes.moves().containsKey(partition.gpid())) {
@@ -182,7 +179,7 @@ public final class Guardian {
                 placement().removePrimary(partition.gpid(), old);
                 placement().addPrimary(partition.gpid(), node);
             });
-            // The others that are not fit leave with the old primary: the new one could not commit without them.
+            // Unhealthy secondaries are removed with the old primary, or they would block the new one's commits.
             return best.map(node -> partition
                     .configuration()
                     .next(
@@ -190,7 +187,7 @@ public final class Guardian {
                             fit.stream().filter(other -> !other.equals(node)).toList()));
         }
 
-        /** By ballot and prepared decree; where these are equal, whoever leads the fewest. */
+        /** Ranks by ballot and prepared decree. Ties go to the node with the fewest primaries. */
         private Comparator<HostPort> bestToLead(Gpid gpid) {
             return Fitness.byData(gpid, view)
                     .thenComparing(placement().byPrimaries(gpid).reversed());
@@ -272,7 +269,7 @@ public final class Guardian {
                     leaving.add(node);
                 }
             }
-            // A move adds before it removes.
+            // A move adds the new member before it removes the old one.
             boolean isMoving = move != null
                     && move.remove() != null
                     && partition.configuration().hasMember(move.remove());
@@ -290,7 +287,7 @@ public final class Guardian {
             return leaving;
         }
 
-        /** @param extra learns although no member may be missing */
+        /** Chooses the learners. {@code extra}, the target of a move, learns even if no member is missing. */
         private void learnersWanted(App app, Partition partition, List<HostPort> before, @Nullable HostPort extra) {
             int missing =
                     app.maxReplicaCount() - partition.configuration().members().size();
@@ -336,9 +333,8 @@ public final class Guardian {
             if (withData.isPresent()) {
                 return withData;
             }
-            // Whoever left lately and is not here may come back with nearly everything. The last to leave have left the
-            // places that
-            // are open; others have taken those of the nodes before.
+            // A recently removed node that is offline may return with nearly all the data. Only the latest drops
+            // correspond to the open slots; earlier ones have been replaced.
             List<Partition.Drop> drops = partition.lastDrops();
             List<Partition.Drop> mayReturn = drops.subList(Math.max(0, drops.size() - missing), drops.size()).stream()
                     .filter(drop -> drop.atMs() + replaceDelayMs > view.wallMs() && !view.isLive(drop.node()))
@@ -380,8 +376,8 @@ public final class Guardian {
         }
 
         /**
-         * True if the primary waits for a learner that had caught up and does not answer. It waits until it hears that the node
-         * learns no more; then the node may begin anew.
+         * True if the primary is blocked on a caught-up learner that does not respond. The primary waits until the node is removed as a
+         * learner, after which the node may start over.
          */
         private boolean isLost(HostPort node, Partition partition) {
             HostPort primary = partition.primary();
@@ -398,8 +394,8 @@ public final class Guardian {
         }
 
         /**
-         * True if the member serves no more, and is not waited for. When all servers are stopped together, the last of them must not
-         * become the only member: the partition could then start again from that one disk only.
+         * True if the member has stopped serving and is not waited for. When all servers are stopped together, the last one must not become
+         * the sole member, or the partition could restart only from that one disk.
          */
         private boolean isGone(HostPort member, Partition partition) {
             if (view.standing(member) == Standing.DEAD) {

@@ -7,27 +7,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change that a partition is not in need of, but that the balancer or an operator wants: first a node is added, then the
- * primary hands over, then a member leaves. What is so already is skipped, so a move goes on wherever it was broken off.
+ * A voluntary reconfiguration requested by the balancer or an operator: add a node, hand over the primary, then remove a member. Completed
+ * steps are skipped, so an interrupted move resumes where it stopped.
  *
- * <p>Never journaled: a new leader starts without moves, and the guardian brings what they left to its number of members.
+ * <p>Never journaled: a new leader starts without moves, and the guardian restores the replica count of half-moved partitions.
  *
- * @param add the node to become a member; null for none
- * @param primary the member to become primary; null to leave it
- * @param remove the member to leave in the end; null for none
- * @param untilMs when it is given up, since 1970
+ * @param add the node to add as a member; null for none
+ * @param primary the member to make primary; null to keep the current one
+ * @param remove the member to remove at the end; null for none
+ * @param untilMs the deadline, as Unix time
  */
 public record Move(
         @Nullable HostPort add,
         @Nullable HostPort primary,
         @Nullable HostPort remove,
         long untilMs) {
-    /** A primary that has not handed over by then goes on. */
+    /** Timeout of a handover, after which the old primary continues to serve. */
     private static final long SWITCH_MS_MAX = 10_000;
-    /** A copy of that age is given up, in case nothing else ends it: a node that dies does. */
+    /** Last-resort timeout of a copy. The death of a node ends it sooner. */
     private static final long COPY_MS_MAX = 12L * 3_600_000;
 
-    /** What a move is, in the words of the client protocol. */
+    /** The type of a move, as the client protocol names it. */
     public enum Kind {
         MOVE_PRIMARY,
         COPY_PRIMARY,
@@ -40,17 +40,17 @@ public record Move(
         }
     }
 
-    /** A secondary becomes primary. */
+    /** A move that promotes a secondary to primary. */
     public static Move primary(HostPort to, long nowMs) {
         return begin(null, to, null, nowMs);
     }
 
-    /** A member's place goes to a node that is none. */
+    /** A move that replaces a member with a non-member. */
     public static Move replica(HostPort from, HostPort to, Configuration now, long nowMs) {
         return begin(to, now.isPrimary(from) ? to : null, from, nowMs);
     }
 
-    /** A move that begins now, and has the time that its kind may take. */
+    /** A move that starts now, with the timeout for its type. */
     public static Move begin(
             @Nullable HostPort add, @Nullable HostPort primary, @Nullable HostPort remove, long nowMs) {
         return new Move(add, primary, remove, nowMs + (add == null ? SWITCH_MS_MAX : COPY_MS_MAX));
@@ -63,7 +63,7 @@ public record Move(
         return primary == null ? Kind.COPY_SECONDARY : Kind.COPY_PRIMARY;
     }
 
-    /** The configuration once it is done, if nothing else happens; its ballot means nothing. */
+    /** The configuration after the move, assuming no other change. Its ballot is meaningless. */
     public Configuration appliedTo(Configuration now) {
         HostPort leading = primary == null ? Objects.requireNonNull(now.primary()) : primary;
         return now.next(

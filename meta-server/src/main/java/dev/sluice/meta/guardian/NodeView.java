@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is known of a replica server.
+ * The leader's view of one replica server.
  *
- * @param incarnation of the run that was heard of last, 0 if none was since this leader leads
- * @param replicas what it said of its replicas in that run
- * @param hasLeft that run has given up its lease for good: it serves nothing, even while it is {@link Standing#SILENT}
+ * @param incarnation the latest incarnation seen; 0 if this leader has seen none
+ * @param replicas the replicas reported by that incarnation
+ * @param hasLeft whether that incarnation has given up its lease, so that it serves nothing even while {@link Standing#SILENT}
  */
 public record NodeView(Standing standing, long incarnation, Map<Gpid, ReplicaView> replicas, boolean hasLeft) {
-    /** Of a node that has not left. */
+    /** Creates the view of a node that has not announced its departure. */
     public NodeView(Standing standing, long incarnation, Map<Gpid, ReplicaView> replicas) {
         this(standing, incarnation, replicas, false);
     }

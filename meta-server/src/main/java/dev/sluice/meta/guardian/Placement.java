@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Counts what each node carries, so that the next replica goes to the node with the least: of its app, then of all. */
+/** Counts replicas and primaries per node, so that a new replica goes to the least loaded node: within its app, then overall. */
 final class Placement {
     private final Map<HostPort, Integer> replicas = new HashMap<>();
     private final Map<HostPort, Integer> primaries = new HashMap<>();

@@ -9,18 +9,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * What the guardian wants of the partitions that it was asked about.
+ * The guardian's decisions for the partitions that it checked.
  *
- * @param configurations to be recorded
- * @param learners of every partition that was asked about and should have some, as of the configuration that it has now;
- *     never journaled
- * @param handingOver partitions whose primary is to hand over, under the configuration that they have now; the primary of
- *     any other that was asked about is to serve
- * @param movesEnded why a move is under way no more; empty for one that is done
- * @param waiting why a partition is not as it should be, for people
- * @param keptUntilMs nodes that left a partition lately and may come back, and how long no other takes their places, since
- *     1970
- * @param againAtMs when to ask again although nothing happened, since 1970
+ * @param configurations the new configurations to commit
+ * @param learners the desired learners of each checked partition that needs any, under its current configuration; never journaled
+ * @param handingOver the partitions whose primary must hand over under the current configuration; the primaries of all other checked
+ *     partitions must serve
+ * @param movesEnded the failure reason of each move that ended; an empty string on success
+ * @param waiting a human-readable reason for each unhealthy partition
+ * @param keptUntilMs recently removed members that may return, and the Unix time until which each is not replaced
+ * @param againAtMs the Unix time at which to plan again even without an event
  */
 public record Plan(
         List<Configuration> configurations,
@@ -30,7 +28,7 @@ public record Plan(
         Map<Gpid, String> waiting,
         Map<Gpid, Map<HostPort, Long>> keptUntilMs,
         OptionalLong againAtMs) {
-    /** Leaves everything as it is, and lets every primary serve. */
+    /** A plan that changes no configuration and cancels all handovers. */
     public static Plan nothing(Map<Gpid, List<HostPort>> learners) {
         return new Plan(List.of(), learners, Set.of(), Map.of(), Map.of(), Map.of(), OptionalLong.empty());
     }

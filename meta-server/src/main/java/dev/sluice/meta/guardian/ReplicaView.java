@@ -6,17 +6,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a node last said of a replica of its.
+ * A node's latest report on one of its replicas.
  *
- * @param role what the replica is by its own account
- * @param caughtUpLearners from a primary: learners that have all it prepared, and the signature under which they learned
- * @param unreachable from a primary: members, and learners that had caught up, that do not answer its prepares
- * @param publishedLoadId of the last load whose publish the replica applied, 0 for none
- * @param handedOver from a primary that serves no more because it was asked to hand over: the sequence that it was asked
- *     with; else 0
- * @param compactedFor the trigger that its last finished manual compaction was asked with, 0 for none
- * @param lastPreparedBallot under which the last mutation of its log was proposed; {@link Ballot#NONE} if that is not known
- * @param wantsNewBallot from a primary that could not be created: it can be now, but only under a new ballot
+ * @param role the role that the replica reports
+ * @param caughtUpLearners from a primary: the learners that have all its prepared mutations, with their signatures
+ * @param unreachable from a primary: the members and caught-up learners that do not acknowledge its prepares
+ * @param publishedLoadId the id of the last load whose publish the replica applied; 0 for none
+ * @param handedOver from a primary that has stopped serving for a handover: the request's sequence number; otherwise 0
+ * @param compactedFor the trigger of its last completed manual compaction; 0 for none
+ * @param lastPreparedBallot the ballot of the last mutation in its log; {@link Ballot#NONE} if unknown
+ * @param wantsNewBallot from a primary whose creation failed: creation is possible now, but only under a new ballot
  */
 public record ReplicaView(
         Ballot ballot,
@@ -30,13 +29,13 @@ public record ReplicaView(
         long compactedFor,
         Ballot lastPreparedBallot,
         boolean wantsNewBallot) {
-    /** What a replica is by its own account. */
+    /** The role that a replica reports. */
     public enum Role {
         INACTIVE,
         PRIMARY,
         SECONDARY,
         LEARNER,
-        /** It cannot serve: damaged, or unable to apply what was committed. */
+        /** The replica cannot serve: it is damaged, or cannot apply a committed mutation. */
         ERROR
     }
 
@@ -45,7 +44,7 @@ public record ReplicaView(
         unreachable = Set.copyOf(unreachable);
     }
 
-    /** A replica that a node has when it registers. */
+    /** The view of a replica that a node lists when it registers. */
     public static ReplicaView onDisk(
             Ballot ballot,
             long lastCommittedDecree,

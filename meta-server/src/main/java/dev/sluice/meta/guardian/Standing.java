@@ -1,13 +1,13 @@
 package dev.sluice.meta.guardian;
 
-/** How a replica server stands with the leader. */
+/** The liveness status of a replica server, as seen by the leader. */
 public enum Standing {
-    /** Registered, connected, and heard of lately. */
+    /** Registered and connected, with a recent heartbeat. */
     LIVE,
-    /** Not connected, but so lately heard of that its lease may be valid: it may still serve. */
+    /** Disconnected, but its lease may still be valid, so it may still be serving. */
     SILENT,
-    /** Connected in a new run that is not registered yet: it serves nothing, and may have lost what was not fsynced. */
+    /** Connected with an incarnation that is not registered yet. It serves nothing and may have lost unsynced writes. */
     ARRIVING,
-    /** Not heard of for longer than any lease: it serves nothing. */
+    /** Silent for longer than any lease, so it serves nothing. */
     DEAD
 }

@@ -5,28 +5,28 @@ import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.Partition;
 import java.util.Optional;
 
-/** What a move needs next of a partition whose primary is alive. */
+/** The next step of a move, for a partition whose primary is live. */
 record Stride(Kind kind, String why) {
-    /** What is to happen. */
+    /** The action to take. */
     enum Kind {
-        /** The node to be added learns. */
+        /** The node being added catches up as a learner. */
         LEARN,
-        /** The primary is asked to serve no more, and has not said that it does not. */
+        /** The primary is asked to stop serving and has not confirmed yet. */
         HAND_OVER,
-        /** The primary has said that it serves no more: the other one takes its place. */
+        /** The primary has confirmed the handover, so the new primary takes over. */
         SWITCH,
-        /** The member that is to leave leaves. */
+        /** The outgoing member is removed. */
         LEAVE,
-        /** Nothing is left to do. */
+        /** The move is complete. */
         DONE,
-        /** It can no longer be done. */
+        /** The move can no longer be completed. */
         FAILED
     }
 
     /**
-     * @param said what the primary says under the present ballot, if it has
-     * @param asked the sequence with which the primary is asked to hand over now, 0 if it is not
-     * @param full members that the partition should have
+     * @param said the primary's report under the current ballot, if any
+     * @param asked the sequence number of the pending handover request; 0 if there is none
+     * @param full the partition's target replica count
      */
     static Stride of(
             Move move, Partition partition, ClusterView view, Optional<ReplicaView> said, long asked, int full) {
@@ -59,7 +59,7 @@ record Stride(Kind kind, String why) {
         if (now.isPrimary(remove)) {
             return failed(remove + " is primary");
         }
-        // One that was lost meanwhile left its place to the one that was added.
+        // If another member was lost meanwhile, the added node replaces it and no member is removed.
         return of(add == null || now.members().size() > full ? Kind.LEAVE : Kind.DONE);
     }
 

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What this leader has under way beside the records; none of it is journaled.
+ * Learners, moves and primary handovers in progress. They are not journaled, so a new leader starts without them.
  *
- * @param learners nodes that learn, by partition, and the signature under which each does
- * @param moves what the balancer or an operator wants
- * @param asked of partitions whose primary is asked to hand over: the sequence that it is asked with
+ * @param learners the learners of each partition, with their signatures
+ * @param moves the moves requested by the balancer or an operator
+ * @param asked the sequence number of each pending handover request
  */
 public record Wishes(Map<Gpid, Map<HostPort, Long>> learners, Map<Gpid, Move> moves, Map<Gpid, Long> asked) {
     public static final Wishes NONE = new Wishes(Map.of(), Map.of(), Map.of());
@@ -32,7 +32,7 @@ public record Wishes(Map<Gpid, Map<HostPort, Long>> learners, Map<Gpid, Move> mo
         return List.copyOf(learners.getOrDefault(gpid, Map.of()).keySet());
     }
 
-    /** True if that is the signature under which the node learns. */
+    /** True if {@code signature} is the node's current learner signature. */
     boolean isSigned(Gpid gpid, HostPort node, long signature) {
         Long known = learners.getOrDefault(gpid, Map.of()).get(node);
         return known != null && known == signature;

@@ -1,8 +1,8 @@
 /**
- * Decides who serves a partition: the first assignment, a new primary, who leaves, who learns, who joins.
+ * Decides partition membership: initial assignment, failover, removals and learners. Start with {@link dev.sluice.meta.guardian.Guardian}.
  *
- * <p>Pure: state and what is known of the nodes go in, the next configurations come out. Nothing here does I/O, starts a
- * thread, reads a clock or draws a random number.
+ * <p>Pure functions from the state and the node view to the next configurations. Nothing here does I/O, starts a thread, reads a clock or
+ * draws a random number.
  */
 @NullMarked
 package dev.sluice.meta.guardian;

@@ -20,15 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a meta server gets into its group. One that has a journal opens it, and so does one that is alone. Any other asks the
- * servers of its list, and opens a journal for the group that they begin together, or for the one that there is. Then it asks to
- * be taken in until it is.
+ * Joins a meta server to its group at startup. A server that has a journal, or is alone in its server list, opens the journal at once. Any
+ * other server polls its list to learn whether to found a new group or join an existing one, and then opens a journal. It keeps requesting
+ * membership until it is a member.
  */
 public final class Entry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Entry.class);
     private static final long ASK_SOON_MS = 50;
     private static final long ASK_MS = 500;
-    /** So long a start asks often, and says nothing of what it waits for. */
+    /** For this long after startup, the server polls quickly and does not log what it is waiting for. */
     private static final long SOON_MS = 5_000;
 
     private static final String NO_LEADER =
@@ -43,20 +43,21 @@ public final class Entry implements AutoCloseable {
     private final ThreadEventLoop loop;
     private final long startedMs;
     private final Set<HostPort> asked = new HashSet<>();
-    /** Members of the group that are not in the list of this server. */
+    /** Group members that are missing from this server's list. */
     private final Set<HostPort> told = new TreeSet<>();
 
     private long leaderSeenMs;
     private String noted = "";
-    /** The name of the group that there is, once somebody has said it who knows its leader. */
+    /** The name of the existing group, once a server that knows its leader has reported it. */
     private String group = "";
-    /** As long as it is open whether there is a group. */
+    /** Non-null until it is known whether a group exists. */
     private @Nullable Newcomer newcomer;
 
     /**
-     * @param servers of the list, this one among them
+     * Creates the joiner, which does nothing until it is started.
+     * @param servers the configured server list, including this server
      * @param openJournal called once
-     * @param onFatal hears why there is no journal
+     * @param onFatal receives the error if the journal cannot be opened
      */
     public Entry(
             HostPort self,
@@ -76,7 +77,7 @@ public final class Entry implements AutoCloseable {
         this.leaderSeenMs = startedMs;
     }
 
-    /** Opens the journal if it is known which. Returns when that is done, or being found out. */
+    /** Opens the journal if the group is known. Otherwise starts discovering the group in the background. */
     public void start() {
         if (members.hasJournal() || servers.size() == 1) {
             openJournal.run();
@@ -88,7 +89,7 @@ public final class Entry implements AutoCloseable {
         loop.execute(this::ask);
     }
 
-    /** Hears that another server has no journal, and this list. True if this one has none either. */
+    /** Notes that another server, with the given server list, has no journal. Returns true if this server has none either. */
     synchronized boolean onNewcomer(HostPort server, List<HostPort> itsServers) {
         Newcomer undecided = newcomer;
         if (undecided == null) {
@@ -104,8 +105,8 @@ public final class Entry implements AutoCloseable {
     }
 
     /**
-     * The meta group, if its leader says that this server is not in it though it has a journal. Waits a moment for the others to
-     * say so.
+     * Returns the group's members if its leader does not list this server, although this server has a journal. Blocks briefly for the other
+     * servers' replies.
      */
     public Optional<List<HostPort>> findGroupWithoutThis() {
         String id = members.self().id();
@@ -119,12 +120,12 @@ public final class Entry implements AutoCloseable {
                 .toList();
         return answers.stream()
                 .map(CompletableFuture::join)
-                // Its place is there: it came without its journal, and is being taken in again.
+                // If the address is still listed, this server lost its journal and is being readmitted.
                 .filter(group -> !group.isEmpty() && !group.contains(self))
                 .findFirst();
     }
 
-    /** Those whom the answer of the leader names, unless that id is among them; none if another answers. */
+    /** The members listed in the leader's reply; empty if they include {@code id} or the reply is not from the leader. */
     static List<HostPort> groupWithout(String id, JsonNode answer, HostPort server) {
         List<HostPort> group = new ArrayList<>();
         boolean leads = false;

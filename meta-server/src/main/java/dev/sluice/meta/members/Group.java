@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The meta group that a server is in, as it tells others.
+ * The identity of a meta group, as a member reports it to other servers.
  *
- * @param cluster id of the cluster; empty where there is none yet, or an earlier release does not say
- * @param name of the group
- * @param term of the group, as far as that server knows
- * @param members where clients reach them
+ * @param cluster the cluster id; empty if there is none yet or an older release omits it
+ * @param name the group's name
+ * @param term the Raft term known to the reporting server
+ * @param members the members' client addresses
  */
 record Group(String cluster, String name, long term, List<HostPort> members) {
     private static final String CLUSTER = "cluster";
@@ -25,12 +25,12 @@ record Group(String cluster, String name, long term, List<HostPort> members) {
         members = List.copyOf(members);
     }
 
-    /** That of this server. */
+    /** This server's group. */
     static Group of(Members members, String cluster) {
         return new Group(cluster, members.name(), members.term(), members.addresses());
     }
 
-    /** From the answer to {@link MemberCommands#MEMBERS}. */
+    /** Parses the reply to {@link MemberCommands#MEMBERS}. */
     static Group from(JsonNode answer) {
         List<HostPort> members = new ArrayList<>();
         answer.path(MemberCommands.ALL)
@@ -43,15 +43,15 @@ record Group(String cluster, String name, long term, List<HostPort> members) {
                 members);
     }
 
-    /** What {@link #from} reads, but for the members. */
+    /** The fields that {@link #from} reads, except for the members. */
     Map<String, Object> fields() {
         return Map.of(CLUSTER, cluster, NAME, name, TERM, term);
     }
 
     /**
-     * True if this group was begun with what was left of the other one: it has another name, and its terms are far above. Names
-     * alone say nothing, as the first groups of all clusters share one. A member that was started anew and has no leader does not
-     * know its cluster yet: then the terms have to be as far above as only such a group's are.
+     * True if this group was founded from a survivor of {@code other}: it has a different name and a much higher term. Names alone are not
+     * enough, since the first groups of all clusters share one name. A restarted member without a leader does not know its cluster id yet;
+     * in that case the term gap must be as large as only a replacement makes it.
      */
     boolean hasReplaced(Group other) {
         if (cluster.isEmpty() || name.equals(other.name)) {

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes who is in the meta group while this server leads it, one change after the other. Safe for use by several threads.
+ * Changes the membership of the meta group on the leader, one change at a time. Thread-safe.
  *
- * <p>Nothing here waits. Who wants a change says it again and again until the answer is that it is so: that goes on over a change
- * of leaders, and costs nothing where it is so already.
+ * <p>No method blocks. A caller repeats its request until the reply is {@code DONE}. Requests are idempotent, so this also works across a
+ * failover.
  */
 final class GroupChanges {
     private static final Logger LOG = LoggerFactory.getLogger(GroupChanges.class);
-    /** A server that wants to be taken in asks much more often. */
+    /** How long a join request stays valid. A joining server repeats it much more often. */
     private static final long ASKING_MS = 5_000;
 
     private final Clock clock;
@@ -37,21 +37,21 @@ final class GroupChanges {
 
     private record Change(String what, CompletableFuture<Void> done) {}
 
-    /** How it stands with what was wanted. */
+    /** The status of a requested change. */
     enum State {
         DONE,
-        /** Say it again. */
+        /** The caller should repeat the request. */
         UNDER_WAY,
-        /** Nothing was changed, and nothing will be. */
+        /** The request was rejected and nothing was changed. */
         REFUSED
     }
 
-    /** @param text what to tell an operator */
+    /** The status of a change, with a message for the operator. */
     record Answer(State state, String text) {}
 
     /**
      * @param leads whether this server leads the group
-     * @param silentMsMax a member that was not heard of for so long is taken for dead
+     * @param silentMsMax a member that is silent for longer is considered dead
      */
     GroupChanges(Clock clock, Members members, BooleanSupplier leads, long silentMsMax) {
         this.clock = clock;
@@ -64,7 +64,7 @@ final class GroupChanges {
         return leads.getAsBoolean();
     }
 
-    /** A server that is in no group wants to be in this one. One that has lost its disk takes its own place again. */
+    /** Handles a join request. A member that has lost its disk automatically replaces its old identity. */
     synchronized Answer onAsked(Member server) {
         if (!leads()) {
             return notLeading();
@@ -85,7 +85,7 @@ final class GroupChanges {
         return goOn(what).orElseGet(() -> begin(what, members.add(server, before)));
     }
 
-    /** Takes that server in, once it asks. */
+    /** Adds a server once it has sent a join request. */
     synchronized Answer add(HostPort server) {
         String what = "add " + server;
         Optional<Answer> known = leads() ? goOn(what) : Optional.of(notLeading());
@@ -106,7 +106,7 @@ final class GroupChanges {
         return begin(what, members.add(asks.server(), Optional.empty()));
     }
 
-    /** Lets that server go. */
+    /** Removes a server. If it is the leader, leadership is transferred first. */
     synchronized Answer remove(HostPort server) {
         String what = "remove " + server;
         Optional<Answer> known = leads() ? goOn(what) : Optional.of(notLeading());
@@ -125,7 +125,7 @@ final class GroupChanges {
         return begin(what, found.get().leads() ? members.handOverTo(successor(all)) : members.remove(found.get()));
     }
 
-    /** Why that member must stay; empty if the rest can do without it. */
+    /** Why the member cannot be removed; empty if the remaining members have a live quorum. */
     static Optional<String> refusal(List<Member> all, Member leaving, long silentMsMax) {
         List<Member> rest =
                 all.stream().filter(member -> !member.equals(leaving)).toList();
@@ -144,7 +144,7 @@ final class GroupChanges {
                         + " others are needed. Start them, or remove them first");
     }
 
-    /** The follower that has most of the journal. */
+    /** The follower with the longest journal. */
     static Member successor(List<Member> all) {
         return all.stream()
                 .filter(member -> !member.leads())
@@ -179,7 +179,7 @@ final class GroupChanges {
         return new Answer(State.UNDER_WAY, what);
     }
 
-    /** What is still to be said of the change before; empty if the way is free. */
+    /** The reply dictated by the previous change, if it is still running or was this request and failed; otherwise empty. */
     private Optional<Answer> goOn(String what) {
         Change last = change;
         if (last == null) {

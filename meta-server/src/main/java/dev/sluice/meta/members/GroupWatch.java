@@ -19,12 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out that the group of this member was replaced. When most of a group are lost, what is left of it begins a new one. Those
- * that were given up may be started again with their old data, and would lead each other beside it.
+ * Detects that this member's group has been replaced. After a group loses its quorum, a survivor may found a new group. The abandoned
+ * members could later restart with their old data and elect a second leader.
  *
- * <p>So a member asks the others which group they are in: before it leads, those of whom it does not know it yet, and now and
- * then while one of them is silent, or nobody leads. It waits no longer than one call may take, and never for a member that was
- * in the group since this process began: one that was lost just now was not replaced before.
+ * <p>A member therefore asks the others for their group: before it leads (only those not seen yet), and periodically while a member is
+ * silent or there is no leader. It waits at most one RPC timeout, and never for a member seen in the group since this process started,
+ * because a member that has only just failed cannot have replaced the group earlier.
  */
 public final class GroupWatch {
     private static final Logger LOG = LoggerFactory.getLogger(GroupWatch.class);
@@ -35,7 +35,7 @@ public final class GroupWatch {
     private final Others others;
     private final long silentMsMax;
     private final Consumer<List<HostPort>> onReplaced;
-    /** They were in the group since this process began. */
+    /** The members seen in this group since the process started. */
     private final Set<HostPort> seen = new HashSet<>();
 
     private boolean replaced;
@@ -45,17 +45,17 @@ public final class GroupWatch {
         /** The group of this member. */
         Group own();
 
-        /** Those in it, this one too; nobody before there is a journal. */
+        /** All members, including this one; empty until there is a journal. */
         List<Member> members();
 
-        /** Which group that server is in. Fails if there is no answer in time. */
+        /** Asks a server for its group. Fails on timeout. */
         CompletableFuture<Group> ask(HostPort server);
     }
 
     /**
-     * @param loop on which the state is replayed
-     * @param silentMsMax a member that was not heard of for so long is asked
-     * @param onReplaced called once, on the loop, with the members of the group that there is now
+     * @param loop the loop on which the state is replayed
+     * @param silentMsMax a member that is silent for longer triggers polling
+     * @param onReplaced called once, on the loop, with the members of the replacing group
      */
     GroupWatch(EventLoop loop, HostPort self, Others others, long silentMsMax, Consumer<List<HostPort>> onReplaced) {
         this.loop = loop;
@@ -66,9 +66,9 @@ public final class GroupWatch {
     }
 
     /**
-     * That of a meta server.
+     * Creates a watch that queries the other servers by RPC.
      *
-     * @param cluster id, as far as the state knows
+     * @param cluster the cluster id in the replayed state
      */
     public static GroupWatch of(
             EventLoop loop,
@@ -82,17 +82,17 @@ public final class GroupWatch {
                 loop, self, new OverRpc(members, cluster, new OtherServers(rpc)), silentMsMax, onReplaced);
     }
 
-    /** The same journal, but that this member leads only after it has asked. */
+    /** Wraps a journal so that leadership is announced only after the replacement check. */
     public Journal guard(Journal journal) {
         return new GuardedJournal(journal, lead -> loop.execute(() -> beforeLeading(lead)));
     }
 
-    /** Asks from here on. */
+    /** Starts the periodic check. */
     public void start() {
         loop.execute(this::askNowAndThen);
     }
 
-    /** Runs that on the loop, unless the group turns out to be replaced. */
+    /** Runs {@code lead} on the loop, unless the group turns out to have been replaced. */
     void beforeLeading(Runnable lead) {
         Set<HostPort> unseen = unseen();
         if (unseen.isEmpty()) {
@@ -114,7 +114,7 @@ public final class GroupWatch {
         if (replaced) {
             return;
         }
-        // First: what fails now does not end it.
+        // Reschedule first, so that an exception below does not end the polling.
         loop.schedule(ASK_MS, this::askNowAndThen);
         try {
             for (HostPort server : isWhole(others.members(), silentMsMax) ? unseen() : all()) {
@@ -125,7 +125,7 @@ public final class GroupWatch {
         }
     }
 
-    /** The others of the group. */
+    /** The other members of the group. */
     private Set<HostPort> all() {
         Set<HostPort> all = new TreeSet<>();
         others.members().forEach(member -> all.add(member.clients()));
@@ -133,10 +133,10 @@ public final class GroupWatch {
         return all;
     }
 
-    /** Whoever leads this member or follows it is in the group, and need not be asked. */
+    /** The members not seen yet. This member's leader or followers are evidently in the group and need not be asked. */
     private Set<HostPort> unseen() {
         for (Member member : others.members()) {
-            // A follower that was never heard counts as silent for that long when this member begins to lead.
+            // Halved, because a follower that never responded starts with that much silence under a new leader.
             if (member.leads() || GroupChanges.isAlive(member, silentMsMax / 2)) {
                 seen.add(member.clients());
             }
@@ -146,7 +146,7 @@ public final class GroupWatch {
         return unseen;
     }
 
-    /** Completes without failure, after what was heard is known here. */
+    /** Never fails. Completes after the reply has been queued on the loop. */
     private CompletableFuture<?> ask(HostPort server) {
         return others.ask(server)
                 .thenAccept(group -> loop.execute(() -> hear(server, group)))
@@ -163,10 +163,10 @@ public final class GroupWatch {
         }
     }
 
-    /** True if this member follows another, or leads and hears of all. */
+    /** True if this member follows a leader, or leads and is in contact with all members. */
     static boolean isWhole(Collection<Member> members, long silentMsMax) {
         Optional<Member> leader = members.stream().filter(Member::leads).findFirst();
-        // Only a leader knows how long the others were silent, and that it was not so itself.
+        // Only the leader tracks silence, and it reports 0 for itself.
         boolean leadsItself = leader.isPresent() && leader.get().silentMs() == 0;
         return leader.isPresent()
                 && (!leadsItself || members.stream().allMatch(member -> GroupChanges.isAlive(member, silentMsMax)));

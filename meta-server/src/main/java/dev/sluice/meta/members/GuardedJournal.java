@@ -6,11 +6,11 @@ import dev.sluice.meta.journal.JournalListener;
 import dev.sluice.meta.state.MetaState;
 import java.util.function.Consumer;
 
-/** A journal whose listener hears that it leads only once that is allowed, and never if it leads no more by then. */
+/** A journal decorator that delays the leadership notification until it is approved, and drops it if leadership is lost meanwhile. */
 final class GuardedJournal extends JournalAround {
     private final Consumer<Runnable> allow;
 
-    /** @param allow runs what it is given, at once or later, on any thread, or never */
+    /** {@code allow} approves by running the given task: immediately or later, on any thread, or never. */
     GuardedJournal(Journal journal, Consumer<Runnable> allow) {
         super(journal);
         this.allow = allow;
@@ -24,7 +24,7 @@ final class GuardedJournal extends JournalAround {
     private static final class Guarded implements JournalListener {
         private final JournalListener listener;
         private final Consumer<Runnable> allow;
-        /** The term in which this member leads and the listener does not know it yet; 0 for none. */
+        /** The term whose leadership notification awaits approval; 0 for none. */
         private long waitingTerm;
 
         Guarded(JournalListener listener, Consumer<Runnable> allow) {

@@ -18,17 +18,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The remote commands about the meta group: for the shell, and for servers that want in. */
+/** The remote commands for meta group membership, used by the shell and by joining servers. */
 public final class MemberCommands {
     static final String JOIN = "meta.join";
     static final String MEMBERS = "meta.members";
-    /** Fields of the answer to a server that wants in. */
+    /** Fields of the reply to a join request. */
     static final String JOURNAL = "journal";
 
     static final String SERVERS = "servers";
     static final String LEADS = "leads";
     static final String GROUP = "group";
-    /** Fields of what {@link #MEMBERS} answers. */
+    /** Fields of the reply to {@link #MEMBERS}. */
     static final String ALL = "members";
 
     static final String ADDRESS = "address";
@@ -53,11 +53,11 @@ public final class MemberCommands {
     }
 
     /**
-     * Adds them.
+     * Registers the commands.
      *
-     * @param leads whether this server leads the group now
-     * @param silentMsMax a member that was not heard of for so long is taken for dead
-     * @param state that this server knows
+     * @param leads whether this server currently leads the group
+     * @param silentMsMax a member that is silent for longer is considered dead
+     * @param state this server's replayed state
      */
     public static void register(
             RemoteCommands commands,
@@ -85,7 +85,7 @@ public final class MemberCommands {
                         own::join);
     }
 
-    /** The words of a server that is in no group. One without a journal has no id yet. */
+    /** The arguments of a join request. A server without a journal has no id yet. */
     static List<String> join(Member server, List<HostPort> servers, int newestFormat, boolean withoutJournal) {
         List<String> words = new ArrayList<>(List.of(
                 server.clients().toString(),

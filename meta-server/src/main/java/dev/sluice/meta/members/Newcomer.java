@@ -6,16 +6,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a meta server without a journal makes of what the other servers of its list say: whether there is a group to go into, or
- * one to begin.
+ * Decides, from the replies of the other listed servers, whether a meta server without a journal joins an existing group or founds a new
+ * one.
  *
- * <p>A group is begun when all have said that they have no journal either. As long as one is silent it may have the journal of a
- * group that exists, with changes that were promised to last.
+ * <p>A group is founded only when all servers have confirmed that they have no journal. A silent server might hold the journal of an
+ * existing group, with committed changes.
  */
 final class Newcomer {
     /**
-     * What a server said counts for so long. It may begin the group a moment before this one hears of the last of the others, and
-     * has a journal then.
+     * How long a "no journal" reply stays valid. Its sender may found the group, and so have a journal, just before this server hears from
+     * the last of the others.
      */
     private static final long SAID_MS = 10_000;
 
@@ -27,25 +27,25 @@ final class Newcomer {
 
     private record Said(List<HostPort> servers, long atMs) {}
 
-    /** What to do. */
+    /** The next action. */
     sealed interface Step {
         /** Found a group with all servers of the list. */
         record Begin() implements Step {}
 
-        /** Ask to be taken into the group that there is. */
+        /** Ask to join the existing group. */
         record Enter() implements Step {}
 
-        /** Ask on. */
+        /** Keep polling. */
         record Wait(String reason) implements Step {}
     }
 
-    /** @param servers of the list, this one among them */
+    /** {@code servers} is the configured server list, including this server. */
     Newcomer(HostPort self, List<HostPort> servers) {
         this.self = self;
         this.servers = List.copyOf(servers);
     }
 
-    /** That server has no journal, and this list. */
+    /** Notes that a server has no journal, along with its server list. */
     void onWithout(HostPort server, List<HostPort> itsServers, long nowMs) {
         if (servers.contains(server)) {
             without.put(server, new Said(List.copyOf(itsServers), nowMs));
@@ -53,14 +53,14 @@ final class Newcomer {
         }
     }
 
-    /** That server has a journal. */
+    /** Notes that a server has a journal. */
     void onGroup(HostPort server, long nowMs) {
         troubles.remove(server);
         Said before = without.get(server);
         group |= before == null || nowMs - before.atMs() > SAID_MS;
     }
 
-    /** That server does not say. */
+    /** Notes that a server gave no usable reply. */
     void onSilent(HostPort server, String reason) {
         troubles.put(server, reason);
     }

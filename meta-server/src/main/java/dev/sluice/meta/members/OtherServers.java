@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Asks other meta servers, by remote commands that answer with JSON. */
+/** Sends remote commands to other meta servers and parses their JSON replies. */
 record OtherServers(RpcClient rpc) {
     static final int ANSWER_MS = 1_000;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Fails if there is no answer in time, or none that is JSON. */
+    /** Fails on timeout or if the reply is not JSON. */
     CompletableFuture<JsonNode> ask(HostPort server, String command, List<String> arguments) {
         return rpc.call(
                         server,

@@ -1,9 +1,9 @@
 /**
- * How a meta server gets into the meta group, and how an operator changes who is in it.
+ * Membership of the meta group: joining at startup, and changes by an operator.
  *
- * <p>{@link dev.sluice.meta.members.Entry} runs at the start of every meta server. It asks the others whether there is a group;
- * what their answers mean is decided in {@code Newcomer}. {@code GroupChanges} is the other side, while a server leads.
- * {@code GroupWatch} finds out that a group was replaced, and keeps its members from leading each other.
+ * <p>Start with {@link dev.sluice.meta.members.Entry}, which runs when a meta server starts and asks the others whether a group exists.
+ * {@code Newcomer} interprets their replies. {@code GroupChanges} is the leader's side. {@code GroupWatch} detects that a group was
+ * replaced, and prevents its old members from electing a second leader.
  */
 @NullMarked
 package dev.sluice.meta.members;

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The known replica servers that have not registered with a new leader yet. Until each has registered or has had the grace period
- * to do so, the leader does not know how many are alive. Belongs to the leader's event loop, and must listen after the registry.
+ * The known replica servers that have not registered with a new leader yet. Until each has registered or its grace period has ended, the
+ * live count is unknown. Confined to the leader's event loop; must be added as a listener after the registry.
  */
 public final class AwaitedNodes implements StateListener, ReportListener {
     private final EventLoop loop;
@@ -37,7 +37,7 @@ public final class AwaitedNodes implements StateListener, ReportListener {
         return !awaited.isEmpty();
     }
 
-    /** Completes on the event loop when no server is awaited, or after {@code waitMs}; from any thread. */
+    /** Completes on the event loop when no server is awaited, or after {@code waitMs}. Thread-safe. */
     public CompletableFuture<@Nullable Void> whenNone(long waitMs) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
         loop.execute(() -> {
@@ -85,7 +85,7 @@ public final class AwaitedNodes implements StateListener, ReportListener {
         awaited.clear();
         List<Waiter> released = List.copyOf(waiting);
         waiting.clear();
-        // Not inside the registry's own update.
+        // Deferred, so that waiters do not run in the middle of a registry update.
         loop.execute(() -> released.forEach(waiter -> waiter.done.complete(null)));
     }
 }

@@ -3,12 +3,12 @@ package dev.sluice.meta.node;
 import java.util.Set;
 
 /**
- * How much the balancer may do.
+ * Limits on the balancer.
  *
- * @param movesMax moves under way at a time
- * @param onlyPrimaries primaries switch, and nothing is copied
- * @param inTurn one app moves at a time
- * @param ignoredApps ids of apps that are left as they are
+ * @param movesMax the maximum number of concurrent moves
+ * @param onlyPrimaries only switch primaries, never copy replicas
+ * @param inTurn move the partitions of one app at a time
+ * @param ignoredApps ids of apps that are not balanced
  */
 public record BalanceOptions(int movesMax, boolean onlyPrimaries, boolean inTurn, Set<Integer> ignoredApps) {
     public static final BalanceOptions DEFAULT = new BalanceOptions(10, false, false, Set.of());

@@ -5,10 +5,10 @@ import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.SaveOrder;
 import java.util.Optional;
 
-/** Says which member writes the rows of a partition for a checkpoint of its app. */
+/** Supplies the app checkpoint order for a node, if that node is the one that uploads the partition. */
 @FunctionalInterface
 public interface CheckpointOrders {
-    /** No saves. */
+    /** Never returns an order. */
     CheckpointOrders NONE = (gpid, node) -> Optional.empty();
 
     Optional<SaveOrder> findOrder(Gpid gpid, HostPort node);

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Works out from the state what a node is to do with a partition. */
+/** Derives a node's directive for a partition from the meta state. */
 final class DirectiveFactory {
     private final int minReplicaCount;
     private final LoadDirectives loads;
@@ -30,7 +30,7 @@ final class DirectiveFactory {
         this.saves = saves;
     }
 
-    /** Empty if the state knows nothing of the partition: then there is nothing to say, least of all to delete it. */
+    /** Empty for an unknown partition. In particular, the node must not be told to delete it. */
     Optional<PartitionDirective> directiveFor(
             MetaState state, Learners learners, HandOvers handOvers, Gpid gpid, HostPort node) {
         if (state.isExpired(gpid.appId())) {
@@ -49,11 +49,11 @@ final class DirectiveFactory {
         directive.setApp(describe(app));
         directive.setMinReplicaCount(Math.min(minReplicaCount, app.maxReplicaCount()));
         if (partition.waitsForElection() && app.isAvailable()) {
-            // Nobody has a role, and every copy is kept.
+            // No replica has a role, and every copy is kept.
             return Optional.of(directive);
         }
         if (!app.isAvailable()) {
-            // Its replicas are in no group, so each is told for itself.
+            // A dropped app has no primary to relay the load directive, so each replica gets it directly.
             loads.findDirective(state, gpid).ifPresent(directive::setLoad);
             return Optional.of(directive);
         }
@@ -81,14 +81,14 @@ final class DirectiveFactory {
         return Optional.of(directive);
     }
 
-    /** For a replica that is in no group: if the app has no load at all, there is to be nothing of one. */
+    /** The load directive for a non-member. If the app has no load, the replica must discard any load state. */
     private Optional<LoadDirective> outsiderLoad(MetaState state, Gpid gpid) {
         return state.loads().find(gpid.appId()).isEmpty()
                 ? Optional.of(LoadWire.nothing())
                 : loads.findDirective(state, gpid);
     }
 
-    /** The nodes that are to be told of the partition without having a replica of it. */
+    /** The nodes that need the partition's directive even if they have no replica of it yet. */
     static Set<HostPort> concerned(MetaState state, Learners learners, Partition partition) {
         if (!state.requireApp(partition.gpid().appId()).isAvailable()) {
             return Set.of();
@@ -98,7 +98,7 @@ final class DirectiveFactory {
         return nodes;
     }
 
-    /** A replica is garbage only because of a record: here, a configuration without it that is full again. */
+    /** Only a committed record makes a replica garbage: here, a fully replicated configuration that excludes it. */
     private static boolean isGarbage(App app, Configuration configuration, boolean learns, HostPort node) {
         return !configuration.hasMember(node)
                 && !learns

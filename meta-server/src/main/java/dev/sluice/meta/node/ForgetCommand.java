@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The remote command that forgets a replica server; the leader answers it. */
+/** The remote command that permanently removes a replica server from the cluster. Only the leader executes it. */
 public final class ForgetCommand {
     private static final long ANSWER_MS = 4_000;
 
@@ -32,7 +32,7 @@ public final class ForgetCommand {
                 "meta.forget-node", "<host:port> - forget a replica server that is gone for good", this::answer);
     }
 
-    /** Completes with why it is refused, or with nothing once it is recorded. */
+    /** Completes with the reason for a refusal, or empty once the removal is committed. */
     CompletableFuture<Optional<String>> forget(HostPort node) {
         return leader.submit((state, wallMs) -> {
             Optional<String> obstacle = Forgetting.findObstacle(node, state, registry.view(state));

@@ -10,14 +10,14 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * Keeps the cluster as it is while few of its replica servers are alive. So many do not fail by themselves: a network or a
- * power supply did, and copying what they have to the others would only be more work for these. From any thread.
+ * Suspends repair and balancing while too few replica servers are alive. A mass failure usually means a network or power outage, and
+ * re-replication would only overload the surviving servers. Thread-safe.
  *
- * @param standings of all nodes that are registered
- * @param livePercentMin with a smaller share of nodes that are not dead, all is freezed; 0: never
+ * @param standings the status of all registered nodes
+ * @param livePercentMin the cluster freezes if a smaller percentage of nodes is not dead; 0 disables the freeze
  */
 public record Freeze(Supplier<Map<HostPort, Standing>> standings, IntSupplier livePercentMin) {
-    /** What the operator set, but no more than freezed while too few nodes are alive. */
+    /** The function level set by the operator, capped at {@code FREEZED} while too few nodes are alive. */
     public FunctionLevel level(MetaState state) {
         FunctionLevel set = state.functionLevel();
         return set.compareTo(FunctionLevel.FREEZED) > 0 && isOn() ? FunctionLevel.FREEZED : set;

@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which primaries are asked to serve no more, in one term.
+ * Tracks which primaries are asked to hand over (stop serving) in one leader term.
  *
- * <p>Whatever is said anew has a sequence above all that was said of the partition before, in this term or an earlier one: so
- * neither a late directive nor a late confirmation is taken for a new one. A primary that confirmed is replaced by a record;
- * that it may serve again is said only when no such record is on its way.
+ * <p>Each request or cancellation gets a sequence number above all earlier ones for the partition, across terms, so a delayed directive or
+ * confirmation is never mistaken for a current one. A primary that has confirmed is replaced by a journal record. A handover is canceled
+ * only while no such record is in flight.
  */
 final class HandOvers {
     private static final int SEQUENCE_BITS = 32;
@@ -35,7 +35,7 @@ final class HandOvers {
         return word != null && word.handOver;
     }
 
-    /** Says something else of that partition; false if it was said before. */
+    /** Requests or cancels a handover. Returns false if nothing changed. */
     boolean say(Gpid gpid, boolean handOver) {
         if (isAsked(gpid) == handOver) {
             return false;
@@ -44,7 +44,7 @@ final class HandOvers {
         return true;
     }
 
-    /** The sequences of those that are asked. */
+    /** The sequence numbers of the pending handover requests. */
     Map<Gpid, Long> asked() {
         Map<Gpid, Long> asked = new TreeMap<>();
         said.forEach((gpid, word) -> {

@@ -9,7 +9,7 @@ import dev.sluice.wire.internal.NodeHello;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Why a node that says hello is not taken in. */
+/** The reason for rejecting a node's hello message. */
 record HelloRefusal(ErrorCode error, String hint) {
     static final HelloRefusal NO_CLUSTER =
             new HelloRefusal(ErrorCode.ERR_SERVICE_NOT_ACTIVE, "the cluster is being created or recovered");
@@ -17,11 +17,11 @@ record HelloRefusal(ErrorCode error, String hint) {
             new HelloRefusal(ErrorCode.ERR_INVALID_PARAMETERS, "no address in the hello");
 
     /**
-     * Null if the node is welcome.
+     * Validates a hello message. Returns null if the node is accepted.
      *
      * @param term 0 if this server does not lead
-     * @param heardIncarnation the newest run of that node that this leader has heard of; 0 for none
-     * @param isDead no run of that node was heard for a grace period
+     * @param heardIncarnation the node's newest incarnation that this leader has seen; 0 for none
+     * @param isDead whether the node has been silent for a whole grace period
      */
     static @Nullable HelloRefusal find(
             NodeHello hello,

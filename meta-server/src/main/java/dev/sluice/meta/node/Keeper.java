@@ -43,18 +43,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the guardian whenever something happened, and has its configurations recorded.
+ * Runs the guardian in response to events and commits the configurations that it plans.
  *
- * <p>The guardian decides inside a command, so on the very state that its records follow. Only partitions that something
- * happened to are looked at, and all of them at a slow beat. One command is under way at a time.
+ * <p>The guardian runs inside a command, so it sees exactly the state to which its records are applied. An event triggers a check of the
+ * affected partitions only; a periodic sweep checks all of them. At most one command is in flight.
  */
 public final class Keeper implements StateListener, ReportListener {
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
-    /** All partitions are looked at so often, if they are not many. */
+    /** Base interval of the sweep over all partitions; it grows with the partition count. */
     private static final long SWEEP_INTERVAL_MS = 1000;
-    /** Partitions of one plan: the configurations of all of them fit into an entry of the journal. */
+    /** Maximum number of partitions per plan, so that their configurations fit into one journal entry. */
     static final int PARTITIONS_MAX = 5_000;
-    /** A plan that could not be recorded is made anew after this. */
+    /** Retry delay after a plan could not be committed. */
     private static final long RETRY_MS = 100;
 
     private final EventLoop loop;
@@ -72,7 +72,7 @@ public final class Keeper implements StateListener, ReportListener {
     private boolean isFreezed;
     private EventLoop.@Nullable Timer sweep;
 
-    /** @param guardians one for each plan, as the options are then */
+    /** Creates the driver. {@code guardians} is called for each plan, so that option changes take effect. */
     public Keeper(
             EventLoop loop,
             MetaLeader leader,
@@ -88,22 +88,22 @@ public final class Keeper implements StateListener, ReportListener {
         this.freeze = freeze;
     }
 
-    /** Why partitions are not as they should be; on the event loop. */
+    /** What each unhealthy partition is waiting for. Must be called on the event loop. */
     public Map<Gpid, String> waiting() {
         return waiting;
     }
 
-    /** Nodes that may come back to a partition, and until when no other takes their places; on the event loop. */
+    /** The former members that may return to a partition, and until when each is not replaced. Must be called on the event loop. */
     public Map<HostPort, Long> keptUntilMs(Gpid gpid) {
         return keptUntilMs.getOrDefault(gpid, Map.of());
     }
 
-    /** What moves, and how; from any thread. */
+    /** The moves in progress. Thread-safe. */
     public Map<Gpid, Move> moves() {
         return moves.seen();
     }
 
-    /** Begins a move that an operator proposes; on the event loop. Returns false if the partition has one already. */
+    /** Starts a move proposed by an operator, on the event loop. Returns false if the partition has one or this server does not lead. */
     public boolean begin(Gpid gpid, Move move) {
         boolean began = leading && moves.begin(gpid, move);
         if (began) {
@@ -112,7 +112,7 @@ public final class Keeper implements StateListener, ReportListener {
         return began;
     }
 
-    /** Looks at a partition soon; on the event loop. */
+    /** Schedules a check of a partition. Must be called on the event loop. */
     public void look(Gpid gpid) {
         due.add(gpid);
         planSoon();
@@ -227,7 +227,7 @@ public final class Keeper implements StateListener, ReportListener {
         }
     }
 
-    /** Begins what the balancer wants. */
+    /** Starts the moves that the balancer plans. */
     private void balance() {
         if (freeze.isOn()) {
             return;
@@ -261,7 +261,7 @@ public final class Keeper implements StateListener, ReportListener {
                 loop.schedule(RETRY_MS, this::planSoon);
             } else if (leading) {
                 registry.directives().setLearners(looked, plan.learners());
-                // All that was decided before is in the state by now: nothing is on its way that makes another primary.
+                // All earlier decisions are applied by now, so no record in flight changes a primary.
                 registry.directives().setHandingOver(looked, plan.handingOver());
                 plan.movesEnded().forEach(moves::ended);
                 if (!plan.movesEnded().isEmpty()) {
@@ -314,7 +314,7 @@ public final class Keeper implements StateListener, ReportListener {
         return nodes;
     }
 
-    /** Only before the next sweep: if every plan had another one follow it, each would add a chain of them that does not end. */
+    /** Schedules a recheck only if it is due before the next sweep. Otherwise every plan would start an endless chain of timers. */
     private void lookAgain(OptionalLong againAtMs) {
         long inMs = againAtMs.orElse(Long.MAX_VALUE) - loop.wallMs();
         if (inMs < sweepPauseMs()) {

@@ -10,11 +10,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The nodes that learn, by partition, in one term; none of it is journaled.
+ * The learners of each partition in one leader term. Not journaled.
  *
- * <p>Each time that a node is made a learner it gets a signature above all earlier ones, of this term or another. It asks its
- * primary under that signature, and the primary says under which it is caught up: so nothing that was said of a node before
- * it began anew makes it a member.
+ * <p>Each learner assignment gets a signature above all earlier ones, across terms. The learner sends the signature to its primary, and the
+ * primary reports it when the learner has caught up. A report about an earlier attempt therefore never promotes the node.
  */
 final class Learners {
     private static final int SIGNATURE_BITS = 32;
@@ -26,22 +25,22 @@ final class Learners {
         last = term << SIGNATURE_BITS;
     }
 
-    /** Those of a partition, in the order in which they were chosen. */
+    /** The learners of a partition, in the order in which they were chosen. */
     List<HostPort> of(Gpid gpid) {
         return List.copyOf(signatures(gpid).keySet());
     }
 
-    /** Those of a partition, and the signature of each. Not to be changed. */
+    /** The learners of a partition with their signatures. Callers must not modify the map. */
     Map<HostPort, Long> signatures(Gpid gpid) {
         return signatures.getOrDefault(gpid, Map.of());
     }
 
-    /** Of all partitions that have some. Not to be changed. */
+    /** The signatures of all partitions that have learners. Callers must not modify the map. */
     Map<Gpid, Map<HostPort, Long>> all() {
         return signatures;
     }
 
-    /** Sets those of a partition; who was one before keeps its signature. */
+    /** Sets the learners of a partition. An existing learner keeps its signature. */
     void set(Gpid gpid, List<HostPort> nodes) {
         Map<HostPort, Long> before = signatures(gpid);
         Map<HostPort, Long> after = new LinkedHashMap<>();
@@ -56,7 +55,7 @@ final class Learners {
         }
     }
 
-    /** A new run of a node knows nothing of what the last one learned; returns the partitions in which it learns. */
+    /** Renews the signatures of a restarted node, which has lost its learning progress. Returns the affected partitions. */
     Set<Gpid> beginAnew(HostPort node) {
         Map<Gpid, Map<HostPort, Long>> found = new TreeMap<>();
         signatures.forEach((gpid, ofPartition) -> {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Of which partitions each node is to be told in any case, as of one state: one pass finds it for all nodes, once one asks. */
+/** For one state, the partitions whose directives each node always receives. Computed lazily, in one pass for all nodes. */
 final class Listings {
     private final MetaState state;
     private final Learners learners;

@@ -5,10 +5,10 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.internal.LoadDirective;
 import java.util.Optional;
 
-/** Says what the leader wants of a partition's members in a load; worked out from the state. */
+/** Derives a partition's load directive from the meta state. */
 @FunctionalInterface
 public interface LoadDirectives {
-    /** No loads. */
+    /** Never returns a directive. */
     LoadDirectives NONE = (state, gpid) -> Optional.empty();
 
     Optional<LoadDirective> findDirective(MetaState state, Gpid gpid);

@@ -14,10 +14,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The moves under way while this server leads: the balancer's, and those that operators proposed. */
+/** The moves in progress under this leader, whether planned by the balancer or proposed by an operator. */
 final class Moves {
     private static final Logger LOG = LoggerFactory.getLogger(Moves.class);
-    /** A partition whose move failed is left alone for so long. */
+    /** How long the balancer skips a partition after a failed move. */
     private static final long REST_MS = 60_000;
 
     private final EventLoop loop;
@@ -26,7 +26,7 @@ final class Moves {
     private final LoadPauses pauses = new LoadPauses();
     private final Map<Gpid, Move> underWay = new TreeMap<>();
     private final Map<Gpid, Long> restUntilMs = new TreeMap<>();
-    /** For other threads. */
+    /** An immutable snapshot for other threads. */
     private volatile Map<Gpid, Move> seen = Map.of();
 
     Moves(EventLoop loop, Supplier<BalanceOptions> options) {
@@ -42,7 +42,7 @@ final class Moves {
         return underWay;
     }
 
-    /** Those under way; from any thread. */
+    /** The moves in progress. Thread-safe. */
     Map<Gpid, Move> seen() {
         return seen;
     }
@@ -56,7 +56,7 @@ final class Moves {
         restUntilMs.clear();
     }
 
-    /** Begins one that somebody proposed; false if the partition has another. */
+    /** Starts a move. Returns false if the partition already has one. */
     boolean begin(Gpid gpid, Move move) {
         if (underWay.putIfAbsent(gpid, move) != null) {
             return false;
@@ -66,7 +66,7 @@ final class Moves {
         return true;
     }
 
-    /** Begins those that the balancer wants, and returns them. */
+    /** Starts and returns the moves that the balancer plans. */
     Map<Gpid, Move> balance(MetaState state, ClusterView view) {
         if (!state.functionLevel().balances()) {
             return Map.of();
@@ -89,7 +89,7 @@ final class Moves {
         return planned;
     }
 
-    /** A move is under way no more. */
+    /** Ends a move. {@code why} is the failure reason, or empty on success. */
     void ended(Gpid gpid, String why) {
         Move move = underWay.remove(gpid);
         if (move == null) {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the nodes what they are to do with their partitions. That follows from the state, and from what is journaled nowhere and begins anew
- * with each leader: who learns, and which primaries are asked to hand over. Belongs to the leader's event loop.
+ * Sends partition directives to the nodes. Directives derive from the meta state and from the learners and pending handovers, which are not
+ * journaled and start empty under each leader. Confined to the leader's event loop.
  */
 public final class NodeDirectives {
     private static final Logger LOG = LoggerFactory.getLogger(NodeDirectives.class);
@@ -37,10 +37,10 @@ public final class NodeDirectives {
     private boolean flushPlanned;
 
     /**
-     * The directives of a registry.
+     * Creates the directive sender of a registry.
      *
-     * @param sessions its own
-     * @param isLive only such nodes are told anything
+     * @param sessions the registry's own session map
+     * @param isLive selects the nodes that receive directives
      */
     NodeDirectives(
             EventLoop loop,
@@ -66,7 +66,7 @@ public final class NodeDirectives {
         learners = new Learners(0);
     }
 
-    /** These partitions are other than before, or gone. */
+    /** Called when these partitions have changed or been removed. */
     void onChanged(Set<Gpid> touched, MetaState after) {
         touched.stream().filter(gpid -> after.findPartition(gpid).isEmpty()).forEach(handOvers::forget);
         if (!touched.isEmpty()) {
@@ -74,17 +74,17 @@ public final class NodeDirectives {
         }
     }
 
-    /** A new run of a node knows nothing of what the last one learned. */
+    /** Called when a node has restarted and so lost its learning progress. */
     void onNewRun(HostPort node) {
         refresh(learners.beginAnew(node));
     }
 
-    /** The nodes that learn, and the signature under which each does; not to be changed. */
+    /** The learners of each partition with their signatures. Callers must not modify the map. */
     public Map<Gpid, Map<HostPort, Long>> learners() {
         return learners.all();
     }
 
-    /** Sets the learners of these partitions, none for one that the map does not have. */
+    /** Sets the learners of these partitions. A partition missing from {@code chosen} gets none. */
     public void setLearners(Collection<Gpid> partitions, Map<Gpid, List<HostPort>> chosen) {
         for (Gpid gpid : partitions) {
             List<HostPort> before = learners.of(gpid);
@@ -98,14 +98,14 @@ public final class NodeDirectives {
         }
     }
 
-    /** With which sequence primaries are asked to hand over. */
+    /** The sequence numbers of the pending handover requests. */
     public Map<Gpid, Long> askedToHandOver() {
         return handOvers.asked();
     }
 
     /**
-     * Asks the primaries of some of these partitions to hand over, and lets those of the others serve. Only
-     * while no record of another primary is on its way.
+     * Asks the primaries of the partitions in {@code asked} to hand over, and lets those of the other {@code partitions} serve. Must not be
+     * called while a record that changes a primary is in flight.
      */
     public void setHandingOver(Collection<Gpid> partitions, Set<Gpid> asked) {
         for (Gpid gpid : partitions) {
@@ -116,7 +116,7 @@ public final class NodeDirectives {
         }
     }
 
-    /** Pushes the directives of these partitions to whom they concern, if they changed. */
+    /** Pushes the directives of these partitions to the affected nodes, if they have changed. */
     public void refresh(Collection<Gpid> partitions) {
         MetaState state = leader.state();
         for (Gpid gpid : partitions) {
@@ -136,7 +136,7 @@ public final class NodeDirectives {
         }
     }
 
-    /** What is made dirty within one turn of the event loop goes out together. */
+    /** Schedules a flush, which batches all changes from one turn of the event loop. */
     void planFlush() {
         if (!flushPlanned) {
             flushPlanned = true;
@@ -154,7 +154,7 @@ public final class NodeDirectives {
         }
     }
 
-    /** Tells one node what it does not know yet. */
+    /** Sends the pending directives of one node. */
     void flush(NodeSession session) {
         flush(session, new Listings(leader.state(), learners));
     }

@@ -1,23 +1,23 @@
 package dev.sluice.meta.node;
 
 /**
- * How the leader treats replica servers.
+ * The lease, heartbeat and replication settings that the leader applies to replica servers.
  *
- * <p>A node serves until its lease ends, and others take its place when it is dead. That must never overlap:
+ * <p>A node serves until its lease expires, and is replaced once it is declared dead. The two must never overlap:
  *
  * <pre>
  *   lease × (1 + drift) ≤ grace
  * </pre>
  *
- * <p>The node counts from sending a beat, by its clock; the leader from hearing it, by its own. A new leader counts from the
- * end of the lease of the leader before it, which may have answered beats until then.
+ * <p>The node counts from sending a heartbeat and the leader from receiving it, each by its own clock. A new leader counts from the end of
+ * the previous leader's lease, since that leader may have acknowledged heartbeats until then.
  *
- * @param leaseMs how long a node may serve after it sent a beat that was answered, by its own clock
- * @param graceMs after so long without a beat a node is dead
- * @param leaderLeaseMs how long the leader before this one may have answered beats after this one was elected
- * @param beatIntervalMs how often a node sends a beat
- * @param repeatIntervalMs how often all directives are sent again
- * @param minReplicaCount members that a write needs (mutation_2pc_min_replica_count), never more than the app should have
+ * @param leaseMs how long a node may serve after sending a heartbeat that was acknowledged, by its own clock
+ * @param graceMs the time without a heartbeat after which a node is declared dead
+ * @param leaderLeaseMs how long the previous leader may keep acknowledging heartbeats after an election
+ * @param beatIntervalMs the heartbeat interval
+ * @param repeatIntervalMs the interval at which all directives are resent
+ * @param minReplicaCount the members that a write needs (mutation_2pc_min_replica_count), capped at the app's replica count
  */
 public record NodeOptions(
         long leaseMs,
@@ -26,7 +26,7 @@ public record NodeOptions(
         long beatIntervalMs,
         long repeatIntervalMs,
         int minReplicaCount) {
-    /** Clocks of two machines run apart by one part of so many at most; ten times what NTP lets them. */
+    /** The assumed maximum clock drift between two machines is one part in this many, ten times what NTP allows. */
     private static final long DRIFT_PART = 100;
 
     public NodeOptions {

@@ -43,14 +43,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows the replica servers while this server leads, and tells them what to do.
+ * Tracks the replica servers and sends them directives while this server leads.
  *
- * <p>A node that connects in a run that is not registered is {@link Standing#ARRIVING}: its beats are answered, but it gets no
- * directives before the guardian has settled what the new run means. Then it gets the whole listing, and what changes from
- * there on; the listing again at a slow beat.
+ * <p>A node that connects with an unregistered incarnation is {@link Standing#ARRIVING}: its heartbeats are acknowledged, but it gets no
+ * directives until the guardian has handled the restart. It then gets the full listing of its directives, followed by incremental changes.
+ * The full listing is resent periodically.
  *
- * <p>A node is heard by its beats. They are answered only while this server holds the leader lease. A new leader counts every
- * node as heard just now.
+ * <p>Heartbeats are acknowledged only while this server holds the leader lease. A new leader starts a fresh grace period for every node.
  */
 public final class NodeRegistry implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.class);
@@ -94,23 +93,23 @@ public final class NodeRegistry implements StateListener {
         listeners.forEach(listener -> listener.onStandingChanged(node));
     }
 
-    /** Adds a listener; before the server leads. */
+    /** Adds a listener. Must be called before the server leads. */
     public void addListener(ReportListener listener) {
         listeners.add(listener);
     }
 
-    /** Accepts the stream of a replica server; on any thread. */
+    /** Accepts the stream of a replica server. Thread-safe. */
     public RpcStream.Listener<NodeStreamUp> accept(RpcStream<NodeStreamDown> stream) {
         return new FromNode(stream);
     }
 
-    /** True if the node is not known, or was not heard of for longer than the grace; on the event loop. */
+    /** True if the node is unknown or dead. Must be called on the event loop. */
     public boolean isDead(HostPort node) {
         NodeSession session = sessions.get(node);
         return session == null || standings.of(session, leader.state()) == Standing.DEAD;
     }
 
-    /** What is known of the nodes, as of this state; on the event loop. */
+    /** A view of the nodes as of the given state. Must be called on the event loop. */
     public ClusterView view(MetaState state) {
         TreeMap<HostPort, NodeView> nodes = new TreeMap<>();
         sessions.forEach((address, session) -> nodes.put(
@@ -119,7 +118,7 @@ public final class NodeRegistry implements StateListener {
         return new ClusterView(loop.wallMs(), nodes);
     }
 
-    /** How every registered node stands, as of the last change; from any thread, empty on a follower. */
+    /** The status of every registered node as of the last change; empty on a follower. Thread-safe. */
     public Map<HostPort, Standing> standings() {
         Map<HostPort, Standing> registered = new TreeMap<>();
         for (Node node : leader.state().nodes()) {
@@ -136,12 +135,12 @@ public final class NodeRegistry implements StateListener {
         return options.minReplicaCount();
     }
 
-    /** What the nodes are told. */
+    /** The sender of the nodes' directives. */
     public NodeDirectives directives() {
         return directives;
     }
 
-    /** Sends a frame to every node that lives; on the event loop. */
+    /** Sends a frame to every live node. Must be called on the event loop. */
     public void send(NodeStreamDown frame) {
         MetaState state = leader.state();
         sessions.values().stream()
@@ -150,8 +149,8 @@ public final class NodeRegistry implements StateListener {
     }
 
     /**
-     * The newest format version that each registered node reads; 0 for one that is away and may come back, because it was heard of
-     * that long ago at most; on the event loop.
+     * The newest format version that each connected node reads. A disconnected node maps to 0 if it was heard from within {@code
+     * awayMsMax}, and is omitted otherwise. Must be called on the event loop.
      */
     public Map<HostPort, Integer> newestFormats(long awayMsMax) {
         Map<HostPort, Integer> newest = new TreeMap<>();
@@ -165,7 +164,7 @@ public final class NodeRegistry implements StateListener {
         return newest;
     }
 
-    /** Free and total bytes of the disks of a node, as it last said; zeros if it has not; on the event loop. */
+    /** The disk space that a node last reported; zeros before its first report. Must be called on the event loop. */
     public DiskSpace diskSpace(HostPort node) {
         NodeSession session = sessions.get(node);
         return session == null
@@ -173,7 +172,7 @@ public final class NodeRegistry implements StateListener {
                 : new DiskSpace(session.diskAvailableBytes, session.diskCapacityBytes);
     }
 
-    /** Bytes of the disks of a node. */
+    /** The free and total disk space of a node. */
     public record DiskSpace(long availableBytes, long capacityBytes) {}
 
     @Override
@@ -182,7 +181,7 @@ public final class NodeRegistry implements StateListener {
         directives.onLeading(newTerm);
         long nowMs = loop.nowMs();
         nextListingMs = nowMs + options.repeatIntervalMs();
-        // Until then the leader before this one may have answered beats.
+        // The previous leader may have acknowledged heartbeats until then.
         long heardMs = nowMs + options.leaderLeaseMs();
         for (Node node : state.nodes()) {
             if (!node.isForgotten()) {
@@ -228,7 +227,7 @@ public final class NodeRegistry implements StateListener {
         LOG.info("{}: forgotten", node);
         NodeSession session = sessions.remove(node);
         if (session != null) {
-            // If it has come back just now, it says hello again.
+            // If the node has just returned, it will reconnect with a new hello.
             session.disconnect();
         }
         standings.forget(node);
@@ -317,8 +316,8 @@ public final class NodeRegistry implements StateListener {
     }
 
     /**
-     * The node gets no lease before it has heard how things stand, and that it hears only once all is committed that was
-     * decided while it was away: it may have lost its place in an entry that is still on its way.
+     * Withholds directives until all decisions made during the node's absence are committed, since an entry in flight may remove the node
+     * from a configuration. The node gets no lease before it has received its directives.
      */
     private void holdUntilSettled(NodeSession session, RpcStream<NodeStreamDown> stream) {
         session.hold();
@@ -344,7 +343,7 @@ public final class NodeRegistry implements StateListener {
 
     private void onBeat(NodeSession session, Beat beat) {
         if (loop.nowMs() - session.lastHeardMs > options.graceMs()) {
-            // Others may have its places by now, and what it was told before is of no use: it has to register anew.
+            // The node may have been replaced and its directives are stale, so it has to reconnect.
             session.disconnect();
             standings.note(session, leader.state());
             return;
@@ -423,7 +422,7 @@ public final class NodeRegistry implements StateListener {
         return frame;
     }
 
-    /** Brings the frames of one stream to the event loop. */
+    /** Forwards the frames of one stream to the event loop. */
     private final class FromNode implements RpcStream.Listener<NodeStreamUp> {
         private final RpcStream<NodeStreamDown> stream;
         private @Nullable NodeSession session;

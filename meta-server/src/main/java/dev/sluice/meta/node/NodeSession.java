@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this leader, in this term, knows of one replica server, and what it still has to tell it.
+ * The leader's state for one replica server in the current term, including the directives still to be sent.
  *
- * <p>What waits to be sent is a set of partitions, so it is bounded by their number; what is sent is worked out when it is.
+ * <p>Pending work is a set of partitions, so it is bounded by the partition count. Directives are computed at send time.
  */
 final class NodeSession {
     private static final int DIRECTIVES_PER_FRAME = 256;
@@ -35,10 +35,10 @@ final class NodeSession {
     final HostPort address;
     final Map<Gpid, ReplicaView> replicas = new HashMap<>();
     long lastHeardMs;
-    /** Of the run that was heard of in this term; 0 for none. */
+    /** The incarnation seen in this term; 0 for none. */
     long incarnation;
 
-    /** That run has said farewell. */
+    /** Whether that incarnation has announced its departure. */
     boolean hasLeft;
     /** The newest format version that the node reads. */
     int newestFormat;
@@ -49,7 +49,7 @@ final class NodeSession {
     private final Map<Gpid, PartitionDirective> sent = new HashMap<>();
     private final Set<Gpid> dirty = new LinkedHashSet<>();
     private boolean listingDue;
-    /** What was decided while the node was away may be on its way into the journal: it hears nothing before. */
+    /** Suppresses directives while decisions made during the node's absence may still be uncommitted. */
     private boolean held;
 
     private @Nullable RpcStream<NodeStreamDown> stream;
@@ -82,7 +82,7 @@ final class NodeSession {
         held = false;
     }
 
-    /** Nothing is sent of what it is to do until {@link #release} of the same stream. */
+    /** Suppresses directives until {@link #release} is called for the same stream. */
     void hold() {
         held = true;
     }
@@ -107,7 +107,7 @@ final class NodeSession {
         }
     }
 
-    /** True if the node was told of the partition, or has said that it has a replica of it. */
+    /** True if the node was sent a directive for the partition or has reported a replica of it. */
     boolean knows(Gpid gpid) {
         return sent.containsKey(gpid) || replicas.containsKey(gpid);
     }
@@ -116,7 +116,7 @@ final class NodeSession {
         dirty.add(gpid);
     }
 
-    /** Marks those of these partitions that the node knows: goes through these, or through what it knows if that is less. */
+    /** Marks the given partitions that the node knows as dirty, iterating over the smaller of the two sets. */
     void markKnownDirty(Set<Gpid> partitions) {
         if (partitions.size() <= sent.size() + replicas.size()) {
             partitions.stream().filter(this::knows).forEach(dirty::add);
@@ -137,7 +137,7 @@ final class NodeSession {
         sent.remove(gpid);
     }
 
-    /** Sends the whole listing, or what changed, as far as the stream has room. */
+    /** Sends the full listing if it is due, and otherwise the changed directives. Does nothing while the stream is not writable. */
     void flush(long term, Listing listing) {
         if (stream == null || held || !stream.isWritable()) {
             return;
@@ -158,14 +158,14 @@ final class NodeSession {
         }
     }
 
-    /** What a node is to be told: of which partitions in any case, and what of each. */
+    /** Supplies the partitions whose directives a node always receives, and the directive for each partition. */
     interface Listing {
         Collection<Gpid> concerning();
 
         Function<Gpid, Optional<PartitionDirective>> directiveFor();
     }
 
-    /** True if it is other than what was heard before. */
+    /** Stores a report. Returns true if it differs from the previous one. */
     boolean heard(Gpid gpid, ReplicaReport report) {
         ReplicaView now = viewOf(report);
         return !now.equals(replicas.put(gpid, now));

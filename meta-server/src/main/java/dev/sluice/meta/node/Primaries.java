@@ -23,20 +23,20 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which primaries serve already. A record makes a node primary; it serves once it has heard of that, and has committed what it
- * has prepared. Before it would refuse clients with an error after which some of them do not try again.
+ * Tracks which primaries are ready to serve. A new primary serves only after it has received its directive and committed its prepared
+ * mutations. Until then it would reject requests with an error that some clients do not retry.
  *
- * <p>What became primary before this server led is taken to serve: it cannot be known sooner than clients ask.
+ * <p>Primaries assigned under an earlier leader are assumed to be serving, since clients may ask before their reports arrive.
  */
 public final class Primaries implements StateListener, ReportListener {
     private final EventLoop loop;
     private final MetaLeader leader;
-    /** Those that have not said yet that they serve, or said that they serve no more; read by any thread. */
+    /** Primaries that have not reported serving yet, or have reported that they stopped. Read from any thread. */
     private final ConcurrentNavigableMap<Gpid, Coming> coming = new ConcurrentSkipListMap<>();
 
     private final List<Waiting> waiting = new ArrayList<>();
 
-    /** A primary since that ballot. */
+    /** An expected primary and the ballot at which it was assigned. */
     private record Coming(HostPort node, Ballot ballot) {}
 
     private record Waiting(int appId, CompletableFuture<@Nullable Void> served) {}
@@ -46,13 +46,13 @@ public final class Primaries implements StateListener, ReportListener {
         this.leader = leader;
     }
 
-    /** True unless the partition's primary is known not to serve yet; from any thread. */
+    /** True unless the partition is suspended or its primary is known not to be serving. Thread-safe. */
     public boolean isServing(Partition partition) {
         Coming primary = coming.get(partition.gpid());
         return !partition.waitsForElection() && (primary == null || !primary.node.equals(partition.primary()));
     }
 
-    /** Done when all partitions of the app are served, it is gone, or after {@code waitMs}; from any thread. */
+    /** Completes when all partitions of the app are served, when the app is gone, or after {@code waitMs}. Thread-safe. */
     public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
         Waiting asked = new Waiting(appId, new CompletableFuture<>());
         loop.execute(() -> {
@@ -99,7 +99,7 @@ public final class Primaries implements StateListener, ReportListener {
                         .forEach(this::expect);
             }
         }
-        // An app that is gone is waited for no more.
+        // Releases the waiters of apps that are gone.
         answerServed();
     }
 
@@ -115,7 +115,7 @@ public final class Primaries implements StateListener, ReportListener {
             coming.remove(gpid);
             answerServed();
         } else if (!serves && primary == null) {
-            // It did, and cannot any more: its engine is opened anew, or it has failed and nobody can take its place.
+            // The primary stopped serving: its engine is being reopened, or it failed and has no replacement.
             leader.state()
                     .findPartition(gpid)
                     .filter(partition -> node.equals(partition.primary())

@@ -17,13 +17,13 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 
-/** Why servers cannot serve partitions, in their own words, as the leader has heard it last. */
+/** The latest error message that each server has reported for each replica that it cannot serve. */
 public final class ReplicaErrors implements ReportListener, StateListener {
     public static final String NAME = "meta.replica-errors";
     public static final String HELP =
             "[app_id] - why replicas cannot serve, of partitions that cannot be read or have too few replicas";
 
-    /** Read by any thread. */
+    /** Read from any thread. */
     private final Map<Gpid, Map<HostPort, String>> errors = new ConcurrentSkipListMap<>();
 
     @Override
@@ -53,7 +53,7 @@ public final class ReplicaErrors implements ReportListener, StateListener {
         errors.clear();
     }
 
-    /** A line for each server that has errors: of how many partitions, and the last one in full. From any thread. */
+    /** One line per server with errors: the number of affected partitions and the last message. Thread-safe. */
     public List<String> describe(Predicate<Gpid> wanted) {
         Map<HostPort, List<String>> byNode = new TreeMap<>();
         errors.forEach((gpid, nodes) -> {

@@ -6,20 +6,20 @@ import dev.sluice.wire.internal.EndedEpoch;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.ReplicaReport;
 
-/** Hears of reports that are not old, and of nodes; on the leader's event loop. */
+/** Receives non-stale replica reports and node status changes on the leader's event loop. */
 public interface ReportListener {
-    /** A registered node, in its present run, says so of a replica; its ballot may be older than the configuration's. */
+    /** A node's current incarnation has reported on a replica. The report's ballot may be older than the configuration's. */
     default void onReport(HostPort node, long incarnation, ReplicaReport report) {}
 
-    /** A registered node says that every member has ended an epoch in partitions that it leads, or did once. */
+    /** A node reports that all members have ended an epoch in partitions of which it is or was the primary. */
     default void onEpochEnded(HostPort node, EndedEpoch ended) {}
 
-    /** What such a report says of the replica itself, apart from loads, is other than before. */
+    /** A replica's reported state, excluding loads, has changed. */
     default void onReplicaChanged(HostPort node, Gpid gpid) {}
 
-    /** A replica server looks for a leader while there is no cluster yet; it is refused, and tries again soon. */
+    /** A replica server has connected while no cluster exists. It is rejected and retries shortly. */
     default void onStranger(HostPort node, NodeHello hello) {}
 
-    /** The standing of a node changed. */
+    /** The status of a node has changed. */
     default void onStandingChanged(HostPort node) {}
 }

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the nodes stand: by when they were heard, and by which of their runs is registered. A leader whose event loop did not run for a
- * while counts every node as heard just now: what it did not hear is its own fault. Belongs to that loop.
+ * The failure detector: derives each node's status from its last heartbeat and its registered incarnation. After a stall of the event loop
+ * it restarts the grace periods, because the leader itself missed the heartbeats. Confined to that loop.
  */
 final class Standings {
     private static final Logger LOG = LoggerFactory.getLogger(Standings.class);
@@ -21,7 +21,7 @@ final class Standings {
     private final long graceMs;
     private final Consumer<HostPort> onChanged;
     private final Map<HostPort, Standing> standings = new HashMap<>();
-    /** For other threads. */
+    /** An immutable snapshot for other threads. */
     private volatile Map<HostPort, Standing> seen = Map.of();
 
     private long lookedAtMs;
@@ -32,7 +32,7 @@ final class Standings {
         this.onChanged = onChanged;
     }
 
-    /** Begins with nodes that a new leader has not heard of yet. */
+    /** Initializes the nodes from which a new leader has not heard yet. */
     void begin(Iterable<HostPort> nodes) {
         lookedAtMs = loop.nowMs();
         nodes.forEach(node -> standings.put(node, Standing.SILENT));
@@ -49,7 +49,7 @@ final class Standings {
         seen = Map.of();
     }
 
-    /** As of the last change; from any thread. */
+    /** The statuses as of the last change. Thread-safe. */
     Map<HostPort, Standing> seen() {
         return seen;
     }
@@ -63,13 +63,13 @@ final class Standings {
                         .filter(node -> node.incarnation() == session.incarnation)
                         .isPresent();
         if (!session.isConnected()) {
-            // A run that never got directives serves nothing.
+            // An incarnation that never received directives serves nothing.
             return registered ? Standing.SILENT : Standing.DEAD;
         }
         return registered ? Standing.LIVE : Standing.ARRIVING;
     }
 
-    /** Tells if it is another one than before. */
+    /** Recomputes a node's status and notifies the listener if it changed. */
     void note(NodeSession session, MetaState state) {
         Standing now = of(session, state);
         Standing before = standings.put(session.address, now);
@@ -88,7 +88,7 @@ final class Standings {
         }
     }
 
-    /** Notes how all of them stand; to be called several times in a grace. */
+    /** Recomputes the status of all nodes. Must be called several times per grace period. */
     void look(Iterable<NodeSession> sessions, MetaState state) {
         long nowMs = loop.nowMs();
         long gapMs = nowMs - lookedAtMs;

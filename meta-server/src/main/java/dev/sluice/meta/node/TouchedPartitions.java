@@ -12,7 +12,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Finds the partitions whose directives some records may have changed. */
+/** Finds the partitions whose directives may be affected by a batch of records. */
 final class TouchedPartitions {
     private TouchedPartitions() {}
 

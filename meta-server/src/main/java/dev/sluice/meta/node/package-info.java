@@ -1,8 +1,8 @@
 /**
- * The leader's side of the node streams: who is there, how long it may serve, what it is to do, what it has.
+ * The leader's side of the node streams: liveness, leases, directives and reports. Start with {@link dev.sluice.meta.node.NodeRegistry}.
  *
- * <p>Everything here runs on the event loop of the meta leader. Directives are worked out from the state and are pushed when
- * they change; reports only make the view from which the guardian decides.
+ * <p>Everything here runs on the meta leader's event loop. Directives are derived from the state and pushed when they change. Reports only
+ * update the view on which the guardian decides.
  */
 @NullMarked
 package dev.sluice.meta.node;
