@@ -44,7 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The routes of a meta server; a follower sends callers on to the leader. */
+/** The HTTP routes of a meta server. A follower redirects callers to the leader. */
 public final class MetaRoutes {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String DETAIL = "detail";
@@ -64,14 +64,14 @@ public final class MetaRoutes {
     }
 
     /**
-     * Adds them.
+     * Registers the routes.
      *
-     * @param leader where the leader of the group is, as far as this server knows
-     * @param zone of the times in tables
+     * @param leader the leader's address, if known
+     * @param zone the time zone for times in tables
      */
     public static void register(HttpRoutes routes, LocalCalls calls, Supplier<Optional<HostPort>> leader, ZoneId zone) {
         MetaRoutes meta = new MetaRoutes(calls, leader, zone);
-        // What may be set is the same on every meta server: there is nothing to ask the leader.
+        // The supported envs are the same on every meta server, so a follower answers this itself.
         routes.get(
                 "/envs/list",
                 "the envs that an app may have: type, limitation and a sample",
@@ -216,7 +216,7 @@ public final class MetaRoutes {
                 .thenApply(reply -> result(query, reply.getErr(), HINT_MESSAGE, reply.getHintMsg()));
     }
 
-    /** From now on at these times of the day. */
+    /** Schedules a daily compaction at the given times. */
     private CompletionStage<HttpAnswer> compactDaily(HttpQuery query, JsonNode body) {
         Map<String, String> envs = new TreeMap<>();
         envs.put("manual_compact.periodic.trigger_time", field(body, "trigger_time"));
@@ -265,7 +265,7 @@ public final class MetaRoutes {
         return calls.call(AdminRpcs.QUERY_CONFIG, new QueryConfigRequest().setAppName(app));
     }
 
-    /** By name, of those that are still there. */
+    /** The partition configurations by app name, omitting apps that no longer exist. */
     private CompletableFuture<Map<String, QueryConfigResponse>> configurations(List<AppInfo> apps) {
         Map<String, QueryConfigResponse> found = new TreeMap<>();
         CompletableFuture<Map<String, QueryConfigResponse>> all = CompletableFuture.completedFuture(found);
@@ -299,7 +299,7 @@ public final class MetaRoutes {
         return HttpAnswer.notFound("table not found: \"" + name + "\"");
     }
 
-    /** The way to the leader, or what else speaks against an answer. */
+    /** A redirect to the leader or an error response; empty if the call succeeded. */
     private Optional<HttpAnswer> refusal(HttpQuery query, ErrorCode error) {
         return error.isOk()
                 ? Optional.empty()
@@ -331,7 +331,7 @@ public final class MetaRoutes {
         return findField(body, name).orElseThrow(() -> new BadRequestException(name + " should not be empty"));
     }
 
-    /** Nothing if it is not there or empty. */
+    /** Empty if the field is missing or an empty string. */
     private static Optional<String> findField(JsonNode body, String name) {
         JsonNode value = body.get(name);
         if (value != null && !value.isTextual()) {

@@ -10,10 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Whether what a browser asks for was asked for by the person in front of it, and not by a page of somebody else that is
- * open there too. Such a page can send requests, but cannot read answers of another origin; so an action needs a token that
- * stands in an answer. A foreign name that leads to this server would make its page the same origin: so the token is told
- * only under addresses and names that are this cluster's.
+ * Protects the web page's actions against cross-site request forgery and DNS rebinding. A foreign page can send requests but cannot read
+ * cross-origin responses, so an action needs a token from a response. A foreign host name that resolves to this server would be
+ * same-origin, so the token is given out only under the cluster's own addresses and names.
  */
 final class PageGuard {
     private final BooleanSupplier allowed;
@@ -21,8 +20,8 @@ final class PageGuard {
     private final String token;
 
     /**
-     * @param allowed whether the page may change anything at all
-     * @param names of hosts under which the page may be opened
+     * @param allowed whether the page's actions are enabled
+     * @param names the host names under which the page may be opened
      */
     PageGuard(BooleanSupplier allowed, Supplier<Set<String>> names) {
         this.allowed = allowed;
@@ -32,12 +31,12 @@ final class PageGuard {
         this.token = HexFormat.of().formatHex(random);
     }
 
-    /** What an action has to bring along, for one who may act. */
+    /** The CSRF token that every action must carry. */
     String token() {
         return token;
     }
 
-    /** Why who asks for the page may only look; empty if he may act. */
+    /** Why the page is read-only for this request; empty if actions are allowed. */
     String refusalOf(HttpQuery query) {
         if (!allowed.getAsBoolean()) {
             return "the option web_page_actions is off";
@@ -48,7 +47,7 @@ final class PageGuard {
                         + "', which is not one of the cluster: open it by address, or add the name to the option web_page_hosts";
     }
 
-    /** Why an action is refused; empty if it is not. */
+    /** Why an action is rejected; empty if it is allowed. */
     String refusalOfAction(HttpQuery query) {
         String refusal = refusalOf(query);
         if (!refusal.isEmpty()) {

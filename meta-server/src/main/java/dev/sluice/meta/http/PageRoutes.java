@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The web page: three files, what they show, and what they can do. */
+/** The routes of the web page: its three static files, its data and its actions. */
 public final class PageRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(PageRoutes.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String PAGE = "/ui";
-    /** Nothing of another server is loaded or told, and nobody puts the page into his own. */
+    /** Security headers: no resources from other origins, no referrer, and no framing. */
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:;"
@@ -50,7 +50,7 @@ public final class PageRoutes {
             "Cache-Control",
             "no-cache");
 
-    /** Whoever looks meanwhile sees the same. */
+    /** How long the page data is cached. */
     private static final long KEPT_MS = 500;
 
     private final LocalCalls calls;
@@ -72,11 +72,11 @@ public final class PageRoutes {
     }
 
     /**
-     * Adds them.
+     * Registers the routes.
      *
-     * @param leader where the leader of the group is, as far as this server knows
-     * @param mayAct whether the page may change anything
-     * @param names of hosts, in lower case, under which it may be opened for that
+     * @param leader the leader's address, if known
+     * @param mayAct whether the page's actions are enabled
+     * @param names the lower-case host names under which actions are allowed
      */
     public static void register(
             HttpRoutes routes,
@@ -128,7 +128,7 @@ public final class PageRoutes {
         return new HttpAnswer(answer.status(), "application/json", answer.body(), Map.of("Cache-Control", "no-store"));
     }
 
-    /** One look at a time, which all share who ask meanwhile: a leader that is slow holds up nobody else. */
+    /** Concurrent requests share one asynchronous read, so that a slow leader blocks no other HTTP request. */
     private synchronized CompletableFuture<Optional<Map<String, Object>>> read() {
         if (last.isDone() && (isOld || clock.nowMs() - lastMs >= KEPT_MS)) {
             last = CompletableFuture.supplyAsync(state::read);

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
-/** All that the web page shows of the cluster, put together from what the leader answers to others as well. */
+/** Collects the cluster data for the web page, using the same admin calls as other clients. */
 final class PageState {
     private static final long ANSWER_MS_MAX = 5_000;
 
@@ -45,7 +45,7 @@ final class PageState {
         this.state = state;
     }
 
-    /** Empty if this server does not lead. Waits for the answers. */
+    /** Blocks for the replies. Empty if this server does not lead. */
     Optional<Map<String, Object>> read() {
         ClusterInfoResponse info = call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest());
         if (Wire.error(info.getErr()) == ErrorCode.ERR_FORWARD_TO_OTHERS) {
@@ -81,7 +81,7 @@ final class PageState {
         return Optional.of(all);
     }
 
-    /** A replica server, and how many partitions have it as what. */
+    /** A replica server with its counts of primaries and secondaries. */
     private static final class Server {
         private final boolean alive;
         private int primaries;
@@ -101,7 +101,7 @@ final class PageState {
         }
     }
 
-    /** @param servers the members of this app are counted there */
+    /** Describes an app, and adds its members to the counts in {@code servers}. */
     private Map<String, Object> describe(App app, boolean restoreFailed, Map<HostPort, Server> servers) {
         int healthy = 0;
         int unwritable = 0;

@@ -20,12 +20,12 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** How far loads and checkpoints are, in the words of the web page. */
+/** Converts the progress of loads and app checkpoints to the fields that the web page shows. */
 final class WorkView {
-    /** So many partitions are shown one by one, those first that are least far. */
+    /** Maximum number of partitions listed. Those with the least progress are chosen. */
     private static final int PARTITIONS_MAX = 50;
 
-    /** A query names each replica in front of what it says of it, and behind that how far it is. */
+    /** A query result lists each replica as its address, a note, and a percentage. */
     private static final Pattern BETWEEN_REASONS = Pattern.compile(", (?=[^ ,]+:\\d+ )");
 
     private static final Pattern REPLICA = Pattern.compile("[^ ,]+:\\d+");
@@ -36,8 +36,8 @@ final class WorkView {
     /**
      * One partition of a load or checkpoint.
      *
-     * @param percent of all its replicas
-     * @param waits for what, or why it is not further; may be empty
+     * @param percent the average progress of its replicas
+     * @param waits what the partition is waiting for; may be empty
      */
     private record Part(int index, String state, int percent, String waits, List<Map<String, Object>> replicas) {
         private Map<String, Object> fields() {
@@ -118,7 +118,7 @@ final class WorkView {
             String note = notes.remove(node);
             replicas.add(Map.of("node", node, "percent", percent, "note", note == null ? "" : note));
         }
-        // Of a learner, or of one that has not said anything, there is no progress.
+        // A learner, or a replica that has not reported yet, has no percentage.
         notes.forEach((node, note) -> replicas.add(Map.of("node", node, "note", note)));
         replicas.sort(Comparator.comparing(replica -> String.valueOf(replica.get("node"))));
         int percent = sum / Math.max(1, Math.max(replicas.size(), load.getMaxReplicaCount()));

@@ -1,6 +1,6 @@
 /**
- * What a meta server answers over HTTP. Nothing is decided here: a path becomes the call of the protocol that asks the same, and
- * its answer becomes JSON.
+ * The HTTP API and web page of a meta server. Start with {@link dev.sluice.meta.http.MetaRoutes}. Nothing is decided here: each route calls
+ * the equivalent RPC and converts its reply to JSON.
  */
 @NullMarked
 package dev.sluice.meta.http;

@@ -15,20 +15,20 @@ import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Which group a journal is of. All have the same name, but for a group that was begun anew by what was left of another: those that
- * were given up must not find it.
+ * Stores the Raft group id of a journal. All groups share one id, except for a group founded from the survivor of another: it gets a new id
+ * so that the abandoned members cannot reach it.
  */
 final class GroupId {
     private static final String FILE = "group";
     private static final String LEFT = ".left";
-    /** Names a group that was replaced, and who is in the one that there is now. Earlier releases pass over it. */
+    /** The file that names a replaced group and the members of its replacement. Older releases ignore it. */
     private static final String REPLACED = "replaced";
 
     private static final UUID FIRST = UUID.nameUUIDFromBytes("sluice-meta".getBytes(UTF_8));
 
     private GroupId() {}
 
-    /** Of the journal in that directory. */
+    /** The group id of the journal in the directory. */
     static RaftGroupId of(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
         return RaftGroupId.valueOf(
@@ -37,7 +37,7 @@ final class GroupId {
                         : FIRST);
     }
 
-    /** For a server that runs with its journal closed: a corrupt file counts as none. {@link JournalCheck} reports it. */
+    /** For a server that runs with its journal closed: treats a corrupt file as missing. {@link JournalCheck} reports it. */
     static RaftGroupId ofUnchecked(Path directory) throws IOException {
         try {
             return of(directory);
@@ -50,26 +50,26 @@ final class GroupId {
         SmallFile.write(directory.resolve(FILE), UUID.fromString(group) + "\n");
     }
 
-    /** The group of the journal in that directory is no more: these are in the one that has replaced it. */
+    /** Records that the journal's group was replaced by a group with the given members. */
     static void noteReplaced(Path directory, List<HostPort> successors) throws IOException {
         String addresses = successors.stream().map(HostPort::toString).collect(Collectors.joining(","));
         SmallFile.write(directory.resolve(REPLACED), of(directory).getUuid() + " " + addresses + "\n");
     }
 
-    /** Who has replaced the group of the journal in that directory; nobody if it is still the one. */
+    /** The members of the group that replaced the journal's group; empty if it was not replaced. */
     static List<HostPort> replacedBy(Path directory) throws IOException {
         Path file = directory.resolve(REPLACED);
         if (!Files.exists(file)) {
             return List.of();
         }
         String[] words = Files.readString(file, UTF_8).strip().split(" ", 2);
-        // A note of a group that this member is in no more means nothing.
+        // Ignore a note about a group to which this member no longer belongs.
         return words.length == 2 && words[0].equals(of(directory).getUuid().toString())
                 ? Arrays.stream(words[1].split(",")).map(HostPort::parse).toList()
                 : List.of();
     }
 
-    /** Ratis would open the logs of all groups that it finds. */
+    /** Renames the directories of other groups, since Ratis opens the log of every group that it finds. */
     static void setOthersAside(Path directory, RaftGroupId own) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;

@@ -19,11 +19,11 @@ import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The images, as Ratis' snapshots. A leader that no longer has the entries which a member needs sends it the newest; it takes
- * the place of the whole directory there.
+ * Exposes the meta images as Ratis snapshots. A leader that has purged the entries that a member needs sends it the newest image, which
+ * replaces the member's whole image directory.
  */
 final class ImageStorage implements StateMachineStorage {
-    /** What Ratis adds to the name of a directory that it replaces. */
+    /** The suffix that Ratis appends to a directory that it replaces. */
     private static final String MOVED_ASIDE = ".tmp";
 
     private final ImageStore images;
@@ -33,8 +33,8 @@ final class ImageStorage implements StateMachineStorage {
     }
 
     /**
-     * Clears away what is left where a process died in the middle of taking an image from the leader: Ratis moves the directory
-     * of the images aside, puts the new one in its place, and deletes the old one.
+     * Cleans up after a crash during the installation of an image from the leader. Ratis moves the image directory aside, moves the new one
+     * into place, and then deletes the old one.
      */
     void clearUp() throws IOException {
         Path directory = getSnapshotDir().toPath();
@@ -60,7 +60,7 @@ final class ImageStorage implements StateMachineStorage {
 
     @Override
     public void init(RaftStorage storage) {
-        // The images have a directory of their own.
+        // The images are stored outside the Raft storage directory.
     }
 
     @Override
@@ -68,7 +68,7 @@ final class ImageStorage implements StateMachineStorage {
         return images.newest().map(VerifiedSnapshot::new).orElse(null);
     }
 
-    /** Ratis asks for the latest snapshot all the time, but for its files only to send them: the image is verified then. */
+    /** Ratis requests the latest snapshot constantly, but its files only to send them, so the image is verified at that point. */
     private final class VerifiedSnapshot implements SnapshotInfo {
         private final Image image;
         private boolean isVerified;
@@ -103,12 +103,12 @@ final class ImageStorage implements StateMachineStorage {
 
     @Override
     public void format() {
-        // Nothing is to be prepared.
+        // Nothing to initialize.
     }
 
     @Override
     public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {
-        // The store keeps as many as it wants.
+        // ImageStore applies its own retention.
     }
 
     @Override
@@ -121,7 +121,7 @@ final class ImageStorage implements StateMachineStorage {
         return new File(getSnapshotDir() + ".incoming");
     }
 
-    /** The absolute path without links. Ratis sends a relative path of an image as it is, and the receiver refuses it. */
+    /** The canonical path. Ratis sends a relative image path unchanged, and the receiver rejects it. */
     static File resolved(Path path) {
         try {
             return path.toFile().getCanonicalFile();

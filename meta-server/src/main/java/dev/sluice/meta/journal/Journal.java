@@ -4,39 +4,39 @@ import dev.sluice.common.HostPort;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The log of the meta group, as one member sees it. Safe for use by several threads. */
+/** One member's interface to the replicated log of the meta group. Thread-safe. */
 public interface Journal extends AutoCloseable {
-    /** Longest entry that may be proposed. */
+    /** Maximum size of a proposed entry. */
     int ENTRY_BYTES_MAX = 3 << 20;
 
     /**
-     * Joins the group. The listener hears the newest image, if there is one, and every committed entry behind it. Returns when
-     * the member is up, not when there is a leader.
+     * Joins the group. The listener receives the newest image, if any, and every committed entry after it. Returns when the member is
+     * running, without waiting for a leader.
      */
     void start(JournalListener listener);
 
     /**
-     * Proposes an entry. The future completes on any thread, and never fails: what went wrong is an outcome. Only a leader
-     * that is ready may succeed.
+     * Proposes an entry. The future completes on any thread and never exceptionally: failures are reported as outcomes. Only a ready leader
+     * can succeed.
      *
-     * @param entry at most {@link #ENTRY_BYTES_MAX} bytes: a leader that proposes a longer one may be deposed
+     * @param entry at most {@link #ENTRY_BYTES_MAX} bytes; a leader that proposes a larger entry may be deposed
      */
     CompletableFuture<ProposeOutcome> propose(byte[] entry);
 
     /**
-     * True if this member leads, and a majority followed it within the length of its lease. So another may lead by now, but
-     * for no longer than that length: one that is cut off says no in time. Cheap; checked after the fact that depends on it
-     * was established.
+     * True if this member leads and a quorum has acknowledged it within the lease duration. Another leader may exist by now, but for no
+     * longer than that duration, so a partitioned leader returns false in time. Cheap. Call it after establishing the fact that depends on
+     * the lease.
      */
     boolean isLeaderLeaseValid();
 
-    /** The address at which clients reach the leader, if this member knows one; may be out of date. */
+    /** The leader's client address, if known. May be stale. */
     Optional<HostPort> findLeader();
 
-    /** This member has images that stand for all entries up to that index: it may forget them. */
+    /** Allows purging the entries up to {@code index}, which this member's images cover. */
     void release(long index);
 
-    /** Leaves the group for now; what is stored stays. The listener hears nothing after this. */
+    /** Stops this member and keeps its stored data. The listener receives no further calls. */
     @Override
     void close();
 }

@@ -4,7 +4,7 @@ import dev.sluice.common.HostPort;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A journal that does something more, or something else, than the one in it. */
+/** Base class for journal decorators. */
 public abstract class JournalAround implements Journal {
     private final Journal journal;
 

@@ -52,10 +52,10 @@ public final class JournalCheck {
     }
 
     /**
-     * What is wrong with a journal.
+     * The damage found in a journal.
      *
      * @param tail set if an incomplete last entry is the only damage
-     * @param group the members according to the journal if there is a tail, otherwise according to the options
+     * @param group the members according to the journal if there is a torn tail, otherwise according to the options
      */
     public record Damage(String description, @Nullable TornTail tail, List<HostPort> group) {}
 
@@ -84,7 +84,7 @@ public final class JournalCheck {
         return options.members().stream().map(RatisOptions.Member::clients).toList();
     }
 
-    /** The server list may be older than the last change of the group. */
+    /** Prefers the journal's configuration, since the server list may predate the last membership change. */
     private List<HostPort> group() {
         if (configurations.isEmpty()) {
             return listedServers();
@@ -201,7 +201,7 @@ public final class JournalCheck {
                 file + " holds " + vote + ", expected a vote and a term of at least " + lastTerm);
     }
 
-    /** @param mayBeAhead Ratis stores the leader's configuration when an image begins to arrive, before the entries that lead to it */
+    /** Set {@code mayBeAhead} during an image transfer: Ratis stores the leader's configuration before the entries that lead to it. */
     private void checkConfiguration(Path file, boolean hasImage, boolean mayBeAhead) throws IOException {
         if (!Files.exists(file)) {
             require(!hasImage, file + " is missing");

@@ -26,18 +26,18 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/** What Ratis sees of us: hands committed entries and leadership on to the listener. */
+/** The Ratis state machine: forwards committed entries and leadership changes to the listener. */
 final class JournalStateMachine extends BaseStateMachine {
     private final JournalListener listener;
     private final ImageStore images;
     private final ImageStorage storage;
-    /** Proposals that were handed to the log and not yet answered, by call id. */
+    /** The call ids of proposals that were passed to the log and are not answered yet. */
     private final Set<Long> taken = ConcurrentHashMap.newKeySet();
 
     private volatile boolean leading;
     private volatile @Nullable String leaderId;
 
-    /** @param images that are open */
+    /** {@code images} must already be open. */
     JournalStateMachine(JournalListener listener, ImageStore images) {
         this.listener = listener;
         this.images = images;
@@ -57,7 +57,7 @@ final class JournalStateMachine extends BaseStateMachine {
         return Optional.ofNullable(leaderId);
     }
 
-    /** True if that proposal was handed to the log. */
+    /** Stops tracking a proposal. Returns true if it had been passed to the log. */
     boolean forgetIfTaken(long callId) {
         return taken.remove(callId);
     }
@@ -83,7 +83,7 @@ final class JournalStateMachine extends BaseStateMachine {
         return storage;
     }
 
-    /** The leader has no entries any more that come next here, and is about to put an image into the directory. */
+    /** Called before the leader installs an image here, because it has purged the entries that this member needs. */
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);

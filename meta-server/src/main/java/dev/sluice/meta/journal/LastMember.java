@@ -27,14 +27,14 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * What a meta server has whose group has lost its majority for good, and how a new group of one begins with it. The server must
- * not run.
+ * Offline recovery after a meta group has permanently lost its quorum: reads a surviving server's journal and founds a single-member group
+ * from it. The server must be stopped.
  *
- * <p>The new group has another name, so that members of the old one cannot come into it, and its terms begin far above the old
- * ones, so that replica servers hear no leader any more whom those members may elect among themselves.
+ * <p>The new group has a different name, so old members cannot join it. Its terms start far above the old ones, so replica servers ignore
+ * any leader that the old members might elect.
  */
 public final class LastMember {
-    /** More elections than the members that were given up can hold meanwhile. */
+    /** The term gap to the old group: more elections than the abandoned members can hold in the meantime. */
     public static final long TERMS_AHEAD = 1_000_000;
 
     private static final String RUNNING = "the journal in %s is in use: stop the meta server first";
@@ -51,7 +51,7 @@ public final class LastMember {
         this.images = images;
     }
 
-    /** Reads all of the journal, also what the group had not agreed on yet; changes nothing. */
+    /** Reads the whole journal, including uncommitted entries, without modifying it. */
     public static LastMember read(RatisOptions options, ImageStore images) throws IOException {
         LastMember found = new LastMember(options, images);
         Path log = options.directory()
@@ -88,7 +88,7 @@ public final class LastMember {
         return found;
     }
 
-    /** Ratis says the same, at length, after five seconds. */
+    /** Fails fast if the journal is locked. Ratis would take five seconds and give a verbose error. */
     static void requireStopped(Path log) throws IOException {
         Path lock = log.resolve("in_use.lock");
         if (Files.exists(lock)) {
@@ -120,12 +120,12 @@ public final class LastMember {
         }
     }
 
-    /** The last state that this server knows. */
+    /** The latest state in this server's journal. */
     public MetaState state() {
         return state;
     }
 
-    /** Of the last entry that this server has. Of several that are left, the one with the highest knows most. */
+    /** The index of this server's last entry. Among several survivors, the one with the highest index is the most complete. */
     public long index() {
         return index;
     }
@@ -134,7 +134,7 @@ public final class LastMember {
         return term;
     }
 
-    /** Begins the new group. What the server had stays beside it. May be run again if it was interrupted. */
+    /** Founds the new group and keeps the old journal next to it. Safe to repeat after an interruption. */
     public void beginGroup() throws IOException {
         Path directory = options.directory();
         images.write(term, index, state);

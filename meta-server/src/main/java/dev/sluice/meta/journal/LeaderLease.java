@@ -8,30 +8,29 @@ import java.util.function.Supplier;
 import org.apache.ratis.util.Timestamp;
 
 /**
- * How long a leader may count on being the only one: from the moment at which it asked the last member of a majority that
- * went on to follow it. Safe for use by several threads.
+ * The leader's lease, measured from the send time of the oldest heartbeat in the most recent quorum of acknowledgements. Thread-safe.
  *
- * <p>A member that follows has not voted for anybody else by then. So whoever is elected is elected later, and the lease of
- * the leader before ends within its length after that.
+ * <p>A member that acknowledges has not voted for another candidate by that time. Any new leader is therefore elected later, and the old
+ * lease expires within one lease duration of that election.
  */
 final class LeaderLease {
     private final Supplier<List<Majority>> majorities;
     private final long lengthMs;
-    /** When those that answered were asked, by member. */
+    /** For each member, the send time of the latest request that it acknowledged. */
     private final Map<String, Timestamp> askedAt = new ConcurrentHashMap<>();
 
-    /** @param majorities that the group needs now, all of them */
+    /** {@code majorities} supplies the current quorums, all of which are required. */
     LeaderLease(Supplier<List<Majority>> majorities, long lengthMs) {
         this.majorities = majorities;
         this.lengthMs = lengthMs;
     }
 
-    /** Another member, which was asked then, follows this one. */
+    /** Records that a member acknowledged a request sent at {@code asked}. */
     void onFollowed(String member, Timestamp asked) {
         askedAt.merge(member, asked, Timestamp::latest);
     }
 
-    /** True while it lasts. To be asked after the fact that depends on it was established. */
+    /** True while the lease holds. Call it after establishing the fact that depends on the lease. */
     boolean isValid() {
         List<Majority> needed = majorities.get();
         return !needed.isEmpty() && needed.stream().allMatch(this::follows);

@@ -21,15 +21,15 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis over Netty, with an ear for what followers answer: Ratis tells of that nowhere else, and confirms a read without asking
- * anybody if the same index was confirmed before. Ratis makes this by its name.
+ * The Ratis Netty transport, extended to observe follower replies for the leader lease. Ratis exposes them nowhere else, and confirms a
+ * read without contacting a quorum if the same index was confirmed before. Ratis instantiates this class by name.
  */
 public final class LeaseRpcType implements RpcType {
     private static final String FOLLOWERS = Followers.class.getName();
 
     private static final String OPTIONS = RatisOptions.class.getName();
 
-    /** What is handed to the server so that these followers are heard, over connections as the options want them. */
+    /** The server parameters that pass the follower tracker and the connection options to this transport. */
     static Parameters parameters(Followers followers, RatisOptions options) {
         Parameters parameters = new Parameters();
         parameters.put(OPTIONS, options, RatisOptions.class);
@@ -62,7 +62,7 @@ public final class LeaseRpcType implements RpcType {
         };
     }
 
-    /** The other members, while this one leads. */
+    /** Tracks the followers while this member leads. */
     static final class Followers {
         private final LeaderLease lease;
         private final Map<String, LogAppender> appenders = new ConcurrentHashMap<>();
@@ -71,17 +71,17 @@ public final class LeaseRpcType implements RpcType {
             this.lease = lease;
         }
 
-        /** Asks all of them whether they still follow. */
+        /** Sends a heartbeat to every follower. */
         void ask() {
             appenders.values().forEach(LogAppender::triggerHeartbeat);
         }
 
-        /** How far that member is, while this one leads. */
+        /** A follower's replication progress, while this member leads. */
         Optional<FollowerInfo> find(String id) {
             return Optional.ofNullable(appenders.get(id)).map(LogAppender::getFollower);
         }
 
-        /** The leader's state with an ear for those that answer. */
+        /** Wraps the leader state so that follower replies renew the lease. */
         LeaderState heard(LeaderState state) {
             return new Heard(state, lease);
         }
@@ -93,8 +93,8 @@ public final class LeaseRpcType implements RpcType {
     }
 
     /**
-     * Ratis counts one too many where nothing precedes the entries: a member that has a first entry of a leader that was deposed
-     * takes it for committed, and can never follow again.
+     * Caps the commit index of a request without a previous entry. Ratis is off by one there: a member that holds a first entry from a
+     * deposed leader would consider it committed and could never follow again.
      */
     static AppendEntriesRequestProto fromTheFirst(AppendEntriesRequestProto request) {
         long last = request.getEntriesCount() - 1L;
@@ -103,11 +103,11 @@ public final class LeaseRpcType implements RpcType {
                 : request.toBuilder().setLeaderCommit(last).build();
     }
 
-    /** Hands everything on to the leader, and answers to the lease as well. */
+    /** Delegates to the leader state, and also reports replies to the lease. */
     private record Heard(LeaderState leader, LeaderLease lease) implements LeaderState {
         @Override
         public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
-            // One that asks for other entries follows too.
+            // An INCONSISTENCY reply also acknowledges the leader.
             if (reply.getResult() == AppendResult.SUCCESS || reply.getResult() == AppendResult.INCONSISTENCY) {
                 lease.onFollowed(
                         appender.getFollowerId().toString(),

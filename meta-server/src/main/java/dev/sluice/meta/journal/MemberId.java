@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 
 /**
- * Who this member is to the others of its group, for as long as its journal lives. Those who begin a group take it from their
- * position in the list of members; afterwards that list may have another order. Who comes later draws one that nobody ever had:
- * a member that has lost its journal has forgotten whom it voted for, so its old id must not vote again.
+ * Stores a member's Raft id, which lasts as long as its journal. Founding members derive it from their position in the server list, which
+ * may be reordered afterwards. Later members draw a fresh random id: a member that has lost its journal has lost its votes, so its old id
+ * must never vote again.
  */
 final class MemberId {
     private static final String FILE = "member";
-    /** Ids that are drawn begin here, which is beyond every position. */
+    /** The lowest random id, which is above every list position. */
     private static final int DRAWN_MIN = 100_000_000;
 
     private static final int DRAWN_MAX = 1_000_000_000;
@@ -25,7 +25,7 @@ final class MemberId {
         return "m" + position;
     }
 
-    /** True of a member that did not begin the group, but was taken in, or waits for it. */
+    /** True for the id of a member that joined, or is waiting to join, an existing group. */
     static boolean isDrawn(String id) {
         return Integer.parseInt(id.substring(1)) >= DRAWN_MIN;
     }
@@ -34,12 +34,12 @@ final class MemberId {
         return Files.exists(directory.resolve(FILE));
     }
 
-    /** Gives a journal that does not exist yet an id that nobody ever had. */
+    /** Assigns a fresh random id to a journal that is about to be created. */
     static void draw(Path directory) throws IOException {
         note(directory, "m" + new SecureRandom().nextInt(DRAWN_MIN, DRAWN_MAX));
     }
 
-    /** The id that the journal in that directory has; notes it if it has none yet. */
+    /** The member id of the journal in the directory. If it has none, stores the id for {@code position}. */
     static String of(Path directory, int position) throws IOException {
         Path file = directory.resolve(FILE);
         if (Files.exists(file)) {

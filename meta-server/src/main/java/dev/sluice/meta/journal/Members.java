@@ -36,20 +36,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is in the meta group, as the configuration in its journal says, and how that is changed. The list of the options only
- * says with whom a group begins. Safe for use by several threads.
+ * Reads and changes the membership of the meta group, as stored in the Raft configuration. The configured server list only determines the
+ * founding members. Thread-safe.
  *
- * <p>While a change is under way the configuration has two parts, and needs a majority of either.
+ * <p>During a change the configuration is joint, and requires a majority of both the old and the new members.
  */
 public final class Members {
     private static final Logger LOG = LoggerFactory.getLogger(Members.class);
-    /** Ratis writes it once a configuration is committed. */
+    /** Ratis writes this file once a configuration is committed. */
     private static final String CONFIGURATION_FILE = "current/raft-meta.conf";
-    /** After this the other is asked to lead no more. */
+    /** Timeout of a leadership transfer. */
     private static final long HAND_OVER_MS = 3_000;
 
     private final RatisOptions options;
-    /** Of the journal as it is; another one if this server is taken into a group that has another. */
+    /** The journal's group id. It changes if this server joins a group with a different id. */
     private volatile RaftGroupId group;
 
     private final List<HostPort> successors;
@@ -60,24 +60,24 @@ public final class Members {
 
     private record Opened(RaftServer server, String self, Followers followers) {}
 
-    /** What was counted of that configuration, which is another object once it changes. */
+    /** The cached quorums of a configuration. Ratis creates a new configuration object on every change. */
     private record Counted(RaftConfiguration configuration, List<Majority> majorities) {}
 
     /**
-     * One of the group.
+     * A member of the group.
      *
-     * @param id of its journal, never used again
-     * @param clients where clients reach it
-     * @param raft where the other members reach it
-     * @param index last entry of the journal that it has for certain; -1 where that is not known: only the leader knows it
-     * @param silentMs how long the leader has not heard of it; 0 for the leader itself, -1 where that is not known
+     * @param id the id of its journal; never reused
+     * @param clients its client address
+     * @param raft its Raft address
+     * @param index the last journal entry that it is known to have; -1 if unknown, since only the leader tracks other members
+     * @param silentMs the time since the leader last heard from it; 0 for the leader itself, -1 if unknown
      */
     public record Member(String id, HostPort clients, String raft, boolean leads, long index, long silentMs) {}
 
     /**
-     * Who it takes for a majority, beside this member.
+     * A quorum requirement, excluding this member.
      *
-     * @param needed so many of the others
+     * @param needed how many of {@code others} must acknowledge
      */
     record Majority(Set<String> others, int needed) {}
 
@@ -100,18 +100,18 @@ public final class Members {
         return group.getUuid().toString();
     }
 
-    /** Of the group, as far as this member knows; 0 while its journal is not open. */
+    /** The group's term as known to this member; 0 while the journal is not open. */
     public long term() {
         RaftServer.Division division = division();
         return division == null ? 0 : division.getInfo().getCurrentTerm();
     }
 
-    /** Who has replaced the group, as an earlier run has noted; nobody if it is still the one. */
+    /** The members of the group that replaced this one, as recorded by an earlier run; empty if it was not replaced. */
     public List<HostPort> replacedBy() {
         return successors;
     }
 
-    /** This member was given up, and stays out from here on, after a restart too. */
+    /** Records that this member's group was replaced, so that the member stays out even after a restart. */
     public void noteReplaced(List<HostPort> successors) throws IOException {
         GroupId.noteReplaced(options.directory(), successors);
     }
@@ -131,18 +131,18 @@ public final class Members {
                 || Files.exists(options.directory().resolve(group.getUuid().toString()));
     }
 
-    /** Prepares a journal that does not exist yet for the group of that name: it waits to be taken in. */
+    /** Prepares a new journal for joining the named group. */
     public void prepareFor(String name) throws IOException {
         MemberId.draw(options.directory());
         GroupId.note(options.directory(), name);
         group = GroupId.of(options.directory());
     }
 
-    /** With whom the group of a journal begins; nobody if the journal knows its group, or waits to be taken into one. */
+    /** The founding members; empty if the journal already has a configuration or is waiting to join a group. */
     List<RaftPeer> founders(String self) {
         Path configuration =
                 options.directory().resolve(group.getUuid().toString()).resolve(CONFIGURATION_FILE);
-        // Ratis keeps the first address that it hears of an id: a list in another order would mix them up.
+        // Ratis keeps the first address that it sees for an id, so a reordered list would mix up the members.
         if (MemberId.isDrawn(self) || Files.exists(configuration)) {
             return List.of();
         }
@@ -154,7 +154,7 @@ public final class Members {
         return founders;
     }
 
-    /** Those of the group, by address; empty while this member has heard of none. */
+    /** The members, sorted by address; empty until this member has a configuration. */
     public List<Member> all() {
         Opened open = opened;
         RaftServer.Division division = division();
@@ -167,12 +167,12 @@ public final class Members {
                 .toList();
     }
 
-    /** Where clients reach those of the group. */
+    /** The members' client addresses. */
     public List<HostPort> addresses() {
         return all().stream().map(Member::clients).toList();
     }
 
-    /** Where clients reach the member of that id, if this one knows it. */
+    /** The client address of the member with the given id, if known. */
     Optional<HostPort> findClients(String id) {
         Opened open = opened;
         if (open != null && open.self().equals(id)) {
@@ -185,7 +185,7 @@ public final class Members {
                         .map(this::clientsOf);
     }
 
-    /** The parts of the configuration; none before there is one. */
+    /** The quorum of each part of the configuration; empty until there is a configuration. */
     List<Majority> majorities() {
         Opened open = opened;
         RaftServer.Division division = division();
@@ -214,23 +214,23 @@ public final class Members {
         return new Majority(Set.copyOf(others), part.size() / 2 + (counts ? 0 : 1));
     }
 
-    /** True if this member is one of the group, as far as it knows. */
+    /** True if this member's own configuration includes it. */
     public boolean isIn() {
         Opened open = opened;
         return open != null && all().stream().anyMatch(member -> member.id().equals(open.self()));
     }
 
-    /** This member, as others are to know it. */
+    /** This member's identity, as announced to other servers. */
     public Member self() {
         Opened open = opened;
         return new Member(open == null ? "" : open.self(), own().clients(), addressOf(own()), false, -1, -1);
     }
 
     /**
-     * Takes another in, as the leader. Completes once it has caught up and is one of the group; fails, and changes nothing, if it
-     * does not get on.
+     * Adds a member; leader only. Completes once the member has caught up and joined. Fails without a change if the member makes no
+     * progress.
      *
-     * @param instead leaves in the same step: one that has lost its disk, say
+     * @param instead a member to remove in the same step, such as one that has lost its disk
      */
     public CompletableFuture<Void> add(Member member, Optional<Member> instead) {
         return change(peers -> {
@@ -246,12 +246,12 @@ public final class Members {
                                 : failure));
     }
 
-    /** Lets another go, as the leader. Completes once the rest is the group. */
+    /** Removes another member; leader only. Completes once the new configuration is in effect. */
     public CompletableFuture<Void> remove(Member member) {
         return change(peers -> without(peers, member.id()));
     }
 
-    /** Has another lead, as the leader. */
+    /** Transfers leadership to another member; leader only. */
     public CompletableFuture<Void> handOverTo(Member member) {
         Opened open = opened;
         if (open == null) {
@@ -267,7 +267,7 @@ public final class Members {
         return done(() -> open.server().transferLeadershipAsync(request));
     }
 
-    /** True if a change failed for a reason that ends by itself: a new leader has to finish what was begun before it. */
+    /** True if a change failed for a transient reason, such as a new leader that must first finish an earlier change. */
     public static boolean isPassing(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -282,7 +282,7 @@ public final class Members {
         if (open == null || division == null) {
             return notOpen();
         }
-        // Groups of earlier releases do not say where clients reach their members.
+        // Configurations written by older releases lack client addresses.
         List<RaftPeer> current = division.getRaftConf().getCurrentPeers().stream()
                 .map(peer -> peer(peer.getId().toString(), peer.getAddress(), clientsOf(peer)))
                 .toList();
@@ -352,7 +352,7 @@ public final class Members {
                         .orElse(-1L));
     }
 
-    /** The member says it since this release; before, the group knew only where its members hear each other. */
+    /** A peer's client address. Older releases stored only the Raft address, from which it is then derived. */
     private HostPort clientsOf(RaftPeer peer) {
         if (!peer.getClientAddress().isEmpty()) {
             return HostPort.parse(peer.getClientAddress());

@@ -1,13 +1,13 @@
 package dev.sluice.meta.journal;
 
-/** How a proposal ended. Only after the second ending may it be taken as never made. */
+/** The outcome of a proposal. Only {@code Refused} guarantees that it has no effect. */
 public sealed interface ProposeOutcome {
-    /** It is in the log for good, under this term. */
+    /** The entry is committed, under this term. */
     record Committed(long term, long index) implements ProposeOutcome {}
 
-    /** It is not in the log, and never will be. */
+    /** The entry is not in the log and never will be. */
     record Refused(String reason) implements ProposeOutcome {}
 
-    /** It may be in the log, or may still get there. */
+    /** The entry may be in the log, or may still be committed. */
     record Unknown(Throwable cause) implements ProposeOutcome {}
 }

@@ -7,11 +7,11 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufEncod
 import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufVarint32FrameDecoder;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufVarint32LengthFieldPrepender;
 
-/** The messages of Ratis as it writes them over Netty. */
+/** The wire framing of Ratis messages over Netty. */
 final class RaftFrames {
     private RaftFrames() {}
 
-    /** Adds what reads messages of that kind, and writes any. */
+    /** Adds a decoder for messages of the type of {@code read}, and an encoder for any message. */
     static void addTo(ChannelPipeline pipeline, MessageLite read) {
         pipeline.addLast(new ProtobufVarint32FrameDecoder())
                 .addLast(new ProtobufDecoder(read))

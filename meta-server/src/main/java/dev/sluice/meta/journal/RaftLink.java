@@ -30,8 +30,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to another member of the meta group, over which it is asked. Once closed it stays so. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** An outgoing Raft connection to another member of the meta group. It never reconnects once closed. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection, which is handled
 final class RaftLink extends SimpleChannelInboundHandler<RaftNettyServerReplyProto> implements Closeable {
     private final String target;
     private final TimeDuration timeout;
@@ -44,7 +44,7 @@ final class RaftLink extends SimpleChannelInboundHandler<RaftNettyServerReplyPro
         this.timeout = timeout;
     }
 
-    /** Connects. Throws if nobody listens there. */
+    /** Connects. Throws if the target is unreachable. */
     static RaftLink to(String target, @Nullable Tls tls, EventLoopGroup group, TimeDuration timeout)
             throws IOException {
         RaftLink link = new RaftLink(target, timeout);
@@ -66,7 +66,7 @@ final class RaftLink extends SimpleChannelInboundHandler<RaftNettyServerReplyPro
                         made.pipeline().addLast(link);
                     }
                 })
-                // A name server that is slow holds up who asks, and not the connections to others.
+                // Resolve on the calling thread, so that slow DNS does not stall the other connections.
                 .connect(new InetSocketAddress(address.host(), address.port()))
                 .awaitUninterruptibly();
         if (!connecting.isSuccess()) {
@@ -77,7 +77,7 @@ final class RaftLink extends SimpleChannelInboundHandler<RaftNettyServerReplyPro
         return link;
     }
 
-    /** Waits for the answer. Throws if there is none in time, or it is a refusal. */
+    /** Sends a request and blocks for the reply. Throws on timeout or on an error reply. */
     RaftNettyServerReplyProto ask(long callId, RaftNettyServerRequestProto request) throws IOException {
         Channel open = channel;
         CompletableFuture<RaftNettyServerReplyProto> reply = new CompletableFuture<>();
@@ -94,7 +94,7 @@ final class RaftLink extends SimpleChannelInboundHandler<RaftNettyServerReplyPro
             });
             RaftNettyServerReplyProto answer = reply.get(timeout.getDuration(), timeout.getUnit());
             if (answer.getRaftNettyServerReplyCase() == RaftNettyServerReplyCase.EXCEPTIONREPLY) {
-                // It holds a Java object, which nobody should make of what the network brings.
+                // The reply holds a serialized Java object, which is unsafe to deserialize from the network.
                 throw new IOException(target + " has refused call " + callId);
             }
             return answer;

@@ -34,15 +34,15 @@ import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * What the members of the meta group say to each other, with TLS: Ratis over Netty has none. The messages are those of Ratis, so
- * that members with and without TLS understand each other while a cluster is changed over.
+ * A Raft transport with TLS, which the Ratis Netty transport lacks. It uses the Ratis wire format, so that members with and without TLS
+ * interoperate while a cluster is being migrated.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection, which is handled
 final class RaftOverTls extends RaftServerRpcWithProxy<RaftLink, PeerProxyMap<RaftLink>> {
     private final EventLoopGroup asking;
     private final RaftPort port;
 
-    /** Makes this for a server. */
+    /** Creates the transport for a server. */
     record Factory(RatisOptions options, Followers followers) implements ServerFactory {
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {

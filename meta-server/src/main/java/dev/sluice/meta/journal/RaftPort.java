@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where a member of the meta group answers the others, with TLS and, unless it is required, without. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here closes the connection, and that is heard
+/** The listening Raft port of a member. It accepts TLS and, unless TLS is required, plaintext. */
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection, which is handled
 final class RaftPort {
     private static final Logger LOG = LoggerFactory.getLogger(RaftPort.class);
-    /** Answers wait for the disk. */
+    /** Several threads, because handlers block on disk I/O. */
     private static final int THREADS = 4;
 
     private final RaftServer server;
@@ -85,7 +85,7 @@ final class RaftPort {
         listening = bound.channel();
     }
 
-    /** Where it listens; where it is going to before that. */
+    /** The bound address, or the configured one before the port is open. */
     InetSocketAddress address() {
         Channel open = listening;
         return open == null ? wanted : (InetSocketAddress) open.localAddress();
@@ -100,10 +100,10 @@ final class RaftPort {
         answering.shutdownGracefully();
     }
 
-    /** Tells TLS by its first two bytes: as the begin of a message they would be a field with the number 0. */
+    /** Detects TLS by its first two bytes, which in a plaintext message would be a protobuf field with the invalid number 0. */
     private final class Sniffer extends ByteToMessageDecoder {
         private static final int HANDSHAKE = 0x1603;
-        /** Members speak at once. */
+        /** Idle timeout before the first bytes. Real members send them immediately. */
         private static final int SILENT_MS_MAX = 30_000;
 
         private @Nullable Future<?> silence;
@@ -141,9 +141,9 @@ final class RaftPort {
         }
     }
 
-    /** Hands requests to the server, one after the other. */
+    /** Passes requests to the server sequentially. */
     private final class Answers extends SimpleChannelInboundHandler<RaftNettyServerRequestProto> {
-        /** What had come with the last of the handshake is still read. */
+        /** Needed because data that arrived with the end of the handshake is still delivered after the close. */
         private boolean refused;
 
         @Override

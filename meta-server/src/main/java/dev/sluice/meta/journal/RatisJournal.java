@@ -36,15 +36,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The journal on Apache Ratis: one Raft group, this process a member of it. */
+/** The journal implemented on Apache Ratis, with this process as a member of one Raft group. */
 public final class RatisJournal implements Journal {
     private static final Logger LOG = LoggerFactory.getLogger(RatisJournal.class);
-    /** A leader asks its followers so often within its lease whether they still follow. */
+    /** The number of heartbeats that the leader sends per lease duration. */
     private static final long RENEWALS_PER_LEASE = 5;
-    /** A process that was stopped goes on, however long that was: it is as if it had been cut off. */
+    /** Keeps Ratis from closing after a process pause of any length. A pause is treated like a network partition. */
     private static final TimeDuration PAUSE_MAX = TimeDuration.valueOf(Integer.MAX_VALUE, TimeUnit.SECONDS);
 
-    /** The largest piece of an image that the leader sends in one request, which has 3 s to be answered. */
+    /** Maximum size of an image chunk per request. Each request has a timeout of 3 s. */
     private static final SizeInBytes IMAGE_CHUNK_MAX = SizeInBytes.valueOf("1MB");
 
     private final RatisOptions options;
@@ -55,14 +55,14 @@ public final class RatisJournal implements Journal {
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong nextCallId = new AtomicLong(1);
     private final ScheduledExecutorService watch;
-    /** Known from {@link #start} on. */
+    /** The member id; set by {@link #start}. */
     private volatile String self = "";
 
     private volatile boolean closed;
     private @Nullable RaftServer server;
     private @Nullable JournalStateMachine stateMachine;
 
-    /** @param images opened by the journal */
+    /** Creates the journal. It opens {@code images} itself when it starts. */
     public RatisJournal(RatisOptions options, ImageStore images) {
         this.options = options;
         this.images = images;
@@ -127,8 +127,8 @@ public final class RatisJournal implements Journal {
                 return JournalStateMachine.committed(answer.getMessage());
             }
             Throwable cause = failure != null ? failure : causeOf(answer);
-            // What was never handed to the log is not in it; anything else may be, or may get there with another
-            // leader.
+            // A proposal that never reached the log is not in it. Any other may be, or may still be committed by
+            // another leader.
             return taken ? new ProposeOutcome.Unknown(cause) : new ProposeOutcome.Refused(String.valueOf(cause));
         });
     }
@@ -145,7 +145,7 @@ public final class RatisJournal implements Journal {
         return machine == null ? Optional.empty() : machine.findLeaderId().flatMap(members::findClients);
     }
 
-    /** Who is in the group. */
+    /** The membership of the group. */
     public Members members() {
         return members;
     }
@@ -212,7 +212,7 @@ public final class RatisJournal implements Journal {
         }
     }
 
-    /** Ratis closes itself where it cannot go on, says so in its log, and tells nobody. */
+    /** Polled, because on a fatal error Ratis closes itself and only logs it, without a callback. */
     private void requireOpen() throws IOException {
         RaftServer running = server;
         if (running != null
@@ -222,7 +222,7 @@ public final class RatisJournal implements Journal {
         }
     }
 
-    /** A group that begins, or is joined with an empty disk, must not go on from the images of another. */
+    /** A member that founds or joins a group with an empty journal must not start from the images of another. */
     private void requireNoImagesWithoutJournal() throws IOException {
         boolean isNew = !Files.isDirectory(
                 options.directory().resolve(members.group().getUuid().toString()));
@@ -233,7 +233,7 @@ public final class RatisJournal implements Journal {
         }
     }
 
-    /** The log has to begin where the newest image ends, or before. */
+    /** The log must start no later than right after the newest image. */
     private void requireWhole(RaftServer running) throws IOException {
         long first = running.getDivision(members.group()).getRaftLog().getStartIndex();
         long covered = images.newest().map(Image::index).orElse(RaftLog.INVALID_LOG_INDEX);
@@ -261,7 +261,7 @@ public final class RatisJournal implements Journal {
                 : new IOException("no reply from the journal");
     }
 
-    /** How Ratis is told to run. */
+    /** The Ratis configuration. */
     RaftProperties properties() {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new LeaseRpcType());
@@ -276,20 +276,20 @@ public final class RatisJournal implements Journal {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(options.electionTimeoutMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(2 * options.electionTimeoutMs()));
         RaftServerConfigKeys.setCloseThreshold(properties, PAUSE_MAX);
-        // A closed segment is what can be purged one day; the memory of a segment is taken at once.
+        // Small segments: only closed ones can be purged, and a segment's memory is allocated up front.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("4MB"));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("8MB"));
-        // Above the longest entry, with what Ratis adds to it: whoever proposes more steps down.
+        // Above the largest entry plus Ratis overhead, since a leader that exceeds it steps down.
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf("4MB"));
-        // With it a member that has come back under another id at its old address may take no entries any more:
-        // for a moment two appenders send to it (Ratis 3.3.0).
+        // If enabled, a member that rejoins under a new id at its old address may stop accepting entries, because two
+        // appenders briefly send to it (Ratis 3.3.0).
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties, IMAGE_CHUNK_MAX);
-        // Every release purges, however few entries it covers. A member that is away gets an image when it returns.
+        // Purge on every release(), however few entries it covers. An offline member gets an image when it returns.
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);
         // What Ratis holds on the heap: cached segments, entries that wait for the disk or a majority, and replies.
@@ -307,7 +307,7 @@ public final class RatisJournal implements Journal {
         return TimeDuration.valueOf(count, TimeUnit.MILLISECONDS);
     }
 
-    /** Keeps a closed journal quiet. */
+    /** Suppresses listener calls after the journal is closed. */
     private final class WhileOpen implements JournalListener {
         private final JournalListener listener;
 

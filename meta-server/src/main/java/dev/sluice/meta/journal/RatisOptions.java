@@ -7,17 +7,17 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * How a member of the meta group runs its journal.
+ * The journal settings of one member of the meta group.
  *
- * @param directory where the log is kept
- * @param self position of this member in the list, from 0 up
- * @param members with whom the group begins, the same list on each then; afterwards the group knows itself who is in it, and
- *     only this member has to be in the list
- * @param bindHost where this member listens to the others
- * @param firstElectionTimeoutMs how soon a member that finds no leader at its start stands for election
- * @param electionTimeoutMs a leader that was not heard of for so long is replaced, at the earliest
- * @param tls for the connections between members
- * @param access who may be one
+ * @param directory the log directory
+ * @param self this member's zero-based position in the list
+ * @param members the founding members, identical on all of them at that time; later the Raft configuration defines the group, and the list
+ *     only has to contain this member
+ * @param bindHost the address on which this member listens for the others
+ * @param firstElectionTimeoutMs the election timeout at startup
+ * @param electionTimeoutMs the minimum silence after which a leader is replaced
+ * @param tls the TLS settings for connections between members
+ * @param access decides which peers may connect as members
  */
 public record RatisOptions(
         Path directory,
@@ -29,10 +29,10 @@ public record RatisOptions(
         TlsPort tls,
         AccessRules access) {
     /**
-     * A member.
+     * The addresses of a member.
      *
-     * @param clients where clients reach it
-     * @param raftPort where the other members reach it; 0 for any, which only a group of one can do with
+     * @param clients its client address
+     * @param raftPort its Raft port; 0 picks a free port, which is allowed only in a group of one
      */
     public record Member(HostPort clients, int raftPort) {}
 
@@ -47,7 +47,7 @@ public record RatisOptions(
         }
     }
 
-    /** Open to everybody, without TLS. */
+    /** Creates options without TLS or access control. */
     public RatisOptions(
             Path directory,
             int self,
@@ -72,8 +72,8 @@ public record RatisOptions(
     }
 
     /**
-     * How long a leader counts on being the only one after it asked a majority that follows it. Members that follow stand for
-     * no election before the timeout is over, by their own clocks; a quarter of it is left for clocks that run apart.
+     * The duration of the leader lease, counted from sending a heartbeat that a quorum acknowledges. Followers start no election until the
+     * timeout has elapsed on their own clocks; a quarter of it is reserved for clock drift.
      */
     public static long leaseMs(long electionTimeoutMs) {
         return electionTimeoutMs * 3 / 4;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * the leader also sends to the old id at the same address, and two senders can leave a gap in the member's journal.
  */
 record RecipientCheck(RaftServer server) implements InvocationHandler {
-    /** The server as its transport is to call it. */
+    /** Wraps the server for use by its transport. */
     static RaftServer around(RaftServer server) {
         return (RaftServer) Proxy.newProxyInstance(
                 RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, new RecipientCheck(server));

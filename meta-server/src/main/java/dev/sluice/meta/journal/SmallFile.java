@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** A file that has its old content or the new one, whole, whatever happens in between. */
+/** Replaces a small text file atomically and durably. */
 final class SmallFile {
     private SmallFile() {}
 

@@ -73,7 +73,7 @@ public record TornTail(Path segment, int position, long lastTerm, long lastIndex
         return bytes[first + 1] == FIRST_TAG && hasChecksum(bytes, start, checksumAt, Integer.BYTES);
     }
 
-    /** Where the length at the start puts the checksum, possibly beyond the end; -1 if no entry has such a length. */
+    /** The checksum position implied by the length prefix, possibly beyond the end; -1 if the length is invalid. */
     private static int checksumPosition(byte[] bytes, int start) {
         int length = 0;
         for (int i = 0; i < LENGTH_BYTES_MAX; i++) {

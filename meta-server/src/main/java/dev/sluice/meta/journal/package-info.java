@@ -1,9 +1,8 @@
 /**
- * The replicated log of the meta group: what is proposed by its leader and committed comes out in the same order
- * everywhere.
+ * The replicated log of the meta group, which delivers committed entries to all members in the same order.
  *
- * <p>{@link dev.sluice.meta.journal.Journal} is the seam; {@link dev.sluice.meta.journal.RatisJournal} stands behind it in a
- * server, and a twin in {@code testing} in tests. What an entry means is not known here.
+ * <p>Start with the interface {@link dev.sluice.meta.journal.Journal}. Servers use {@link dev.sluice.meta.journal.RatisJournal}, and tests
+ * use the simulated journal in {@code testing}. The meaning of entries is defined elsewhere.
  */
 @NullMarked
 package dev.sluice.meta.journal;

@@ -122,7 +122,7 @@ public final class MetaLeader {
         return term == 0 ? OptionalLong.empty() : OptionalLong.of(term);
     }
 
-    /** True if this server leads and its lease rules out another leader. */
+    /** True if this server leads and its leader lease is valid. */
     public boolean holdsLease() {
         return leadingTerm != 0 && journal.isLeaderLeaseValid();
     }

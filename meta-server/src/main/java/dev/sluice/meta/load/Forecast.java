@@ -10,15 +10,15 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** What a load would move where, in words for an operator. */
+/** Formats the result of a dry run: how much data a load would download to each node. */
 final class Forecast {
-    /** For the time: what a node can fetch is not known before it fetches. */
+    /** The rate assumed for the time estimate, since a node's real rate is unknown until it downloads. */
     private static final long EXAMPLE_BYTES_PER_SECOND = 100_000_000;
 
     private Forecast() {}
 
     /**
-     * One line for the set, one for each node, and what keeps partitions from getting staged now.
+     * One line for the file set, one for each node, and one for each partition that could not be staged now.
      *
      * @param pins by partition index
      */

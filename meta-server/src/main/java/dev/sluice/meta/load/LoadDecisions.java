@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks {@link AppLoad} what follows for a load, on the very state that the answer changes, and has the answer recorded. At most one
- * such question per app is on its way. Belongs to the leader's event loop.
+ * Asks {@link AppLoad} for a load's next transition inside a leader command, so on the state that it changes, and commits the result. At
+ * most one such evaluation per app is in flight. Confined to the leader's event loop.
  */
 final class LoadDecisions {
     private static final Logger LOG = LoggerFactory.getLogger(LoadDecisions.class);
-    /** What could not be recorded is decided anew after this. */
+    /** Retry delay after a decision could not be committed. */
     private static final long RETRY_MS = 100;
-    /** One app is asked about at most so often, if its partitions are not many: all are looked at for it. */
+    /** Base interval between evaluations of one app. It grows with the partition count, since each one scans all partitions. */
     private static final long ASK_MS = 5;
 
     private final MetaLeader leader;
@@ -45,7 +45,7 @@ final class LoadDecisions {
     private final Map<Integer, Long> askedAtMs = new HashMap<>();
     private boolean leading;
 
-    /** @param onNotRecorded hears of a load for which the journal did not take what was decided */
+    /** {@code onNotRecorded} is called for a load whose decision could not be committed. */
     LoadDecisions(
             MetaLeader leader,
             EventLoop loop,
@@ -61,9 +61,9 @@ final class LoadDecisions {
         this.onNotRecorded = onNotRecorded;
     }
 
-    /** What a decision answers with. */
+    /** Computes the changes for a load. */
     private interface Question {
-        /** @param tick the next one of the clock of load ids and epochs */
+        /** {@code tick} is the next value of the clock shared by load ids and epochs. */
         List<LoadChange> decide(AppLoad load, long tick);
     }
 
@@ -74,12 +74,12 @@ final class LoadDecisions {
         askedAtMs.clear();
     }
 
-    /** Forgets the pacing of all other apps, which have no load record any more. */
+    /** Drops the rate limiting state of all other apps, which no longer have a load. */
     void retainApps(Set<Integer> appIds) {
         askedAtMs.keySet().retainAll(appIds);
     }
 
-    /** Nothing is decided any more. */
+    /** Stops making decisions. */
     void end() {
         leading = false;
     }
@@ -88,7 +88,7 @@ final class LoadDecisions {
         return leading;
     }
 
-    /** Asks what follows, after all that happens in this turn of the event loop. */
+    /** Schedules an evaluation of the app's load, after the current turn of the event loop. */
     void ask(int appId) {
         if (!asking.add(appId)) {
             again.add(appId);
@@ -117,7 +117,7 @@ final class LoadDecisions {
         return changes;
     }
 
-    /** Decides something else of the app's load; true if it has changed by that. */
+    /** Applies a custom decision to the app's load. Completes with true if the load changed. */
     CompletableFuture<Boolean> change(int appId, Function<AppLoad, List<LoadChange>> decision) {
         return leading
                 ? submit(appId, false, (load, tick) -> decision.apply(load))
@@ -136,7 +136,7 @@ final class LoadDecisions {
         });
         var unused = result.whenComplete((changed, failure) -> loop.execute(() -> {
             if (failure instanceof ChangeTooLongException) {
-                // It would be as long when it is tried again.
+                // A retry would be just as large.
                 LoadError error = new LoadError(
                         ErrorCode.ERR_INVALID_PARAMETERS,
                         "the app has too many partitions to be loaded: " + failure.getMessage());
@@ -146,7 +146,7 @@ final class LoadDecisions {
                 var unusedToo = change(appId, load -> load.decideFailed(load.loadId(), error));
             } else if (failure != null) {
                 LOG.warn("app {}: what follows for its load could not be decided", appId, failure);
-                // Until then the question stays open: what else happens does not ask sooner.
+                // The evaluation stays marked as in flight until then, so other events do not retry sooner.
                 loop.schedule(RETRY_MS, () -> askAnew(appId, isAsked));
             } else if (isAsked) {
                 asking.remove(appId);

@@ -33,14 +33,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives the loads of all apps while this server leads. Belongs to the leader's event loop.
+ * Drives the loads of all apps while this server leads. Confined to the leader's event loop.
  *
- * <p>Whatever happens, a report, a record, a node that comes or goes, leads to the same question: what follows for that
- * app's load? It is put to {@link AppLoad} on the state; at most one such command per app is on its way.
+ * <p>Every event (a report, a committed record, a node status change) triggers the same evaluation: {@link AppLoad} computes the load's
+ * next transition from the state. At most one such command per app is in flight.
  */
 public final class LoadDriver implements StateListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LoadDriver.class);
-    /** A store that takes longer for one partition's manifest and the sizes of its files fails the load. */
+    /** Timeout for reading one partition's manifest and file sizes. Exceeding it fails the load. */
     private static final long STORE_LIMIT_MS = 120_000;
 
     private final MetaLeader leader;
@@ -53,10 +53,10 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private final Map<Integer, LoadReports> reports = new HashMap<>();
 
     /**
-     * A driver of the loads of the group that this server leads.
+     * Creates the driver.
      *
-     * @param storeThreads run what waits for a store, see {@link StoreThreads}
-     * @param faults can hold the steps of loads, or end the process there
+     * @param storeThreads run blocking store calls, see {@link StoreThreads}
+     * @param faults can hold a load, or halt the process, at its steps
      */
     public LoadDriver(
             MetaLeader leader,
@@ -81,18 +81,17 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         }));
     }
 
-    // ---- What the node streams ask and tell
+    // ---- Node stream callbacks
 
-    /** What the leader wants of a partition in a load; empty if the app has no load, nor the result of one. */
+    /** The load directive for a partition; empty if the app has no load or load result, or its manifests are not read yet. */
     public Optional<LoadDirective> findDirective(MetaState state, Gpid gpid) {
         return state.loads()
                 .find(gpid.appId())
-                // Before the manifests are read there is nothing to do.
                 .filter(load -> !load.needsManifests())
                 .map(load -> LoadWire.directive(turns.turns().order(load, gpid.partitionIndex())));
     }
 
-    /** A registered node says how a replica stands. */
+    /** Handles a replica report from a registered node. */
     public void onReport(HostPort node, ReplicaReport report) {
         PartitionLoadReport said = report.getLoad();
         Gpid gpid = Wire.gpid(report.getGpid());
@@ -118,7 +117,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         }
     }
 
-    /** A node came, or is dead. */
+    /** Called when the status of a node has changed. */
     public void onStandingChanged() {
         if (decisions.isLeading()) {
             reconsiderAll();
@@ -126,13 +125,13 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         }
     }
 
-    /** Whether a learner that caught up may become a member: after publish only one that has what the load needs. */
+    /** Whether a caught-up learner may become a member. After the publish, it must have the load's data. */
     public boolean admits(MetaState state, Gpid gpid, HostPort learner) {
         AppLoad load = state.loads().find(gpid.appId()).orElse(null);
         return load == null || load.mayBecomeMember(gpid.partitionIndex(), learner, reportsOf(load));
     }
 
-    // ---- What the journal tells
+    // ---- Journal callbacks
 
     @Override
     public void onLeading(long term, MetaState state) {
@@ -185,7 +184,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         }
     }
 
-    // ---- What follows
+    // ---- Re-evaluation
 
     private void reconsiderAll() {
         leader.state().loads().byApp().values().forEach(this::reconsider);
@@ -210,7 +209,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         manifests.close();
     }
 
-    // ---- For those who answer operators
+    // ---- Accessors for the request handlers
 
     LoadReports reportsOf(AppLoad load) {
         int appId = load.plan().appId();

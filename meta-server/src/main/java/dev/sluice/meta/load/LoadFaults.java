@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The fault points of loads on the meta server that leads: one before each record of a load is proposed, and one when it is
- * committed and no directive or reply has gone out. Belongs to the leader's event loop, and has to be its first listener.
+ * The fault injection points of loads on the meta leader: one before each load record is proposed, and one after it is committed but before
+ * any directive or reply is sent. Confined to the leader's event loop; must be the first listener.
  */
 public final class LoadFaults implements StateListener {
     private final FaultPoints points;
     private boolean leading;
 
     /**
-     * The faults of a server.
+     * Creates the fault points of a server.
      *
-     * @param points with those of {@link #halting} and {@link #holding}
+     * @param points must include those of {@link #halting} and {@link #holding}
      */
     public LoadFaults(FaultPoints points) {
         this.points = points;
@@ -33,7 +33,7 @@ public final class LoadFaults implements StateListener {
                 .toList();
     }
 
-    /** The names of the points at which a load can be held: before each record that follows by itself. */
+    /** The names of the points at which a load can be held: before each record that needs no operator request. */
     public static List<String> holding() {
         return LoadStep.all().stream()
                 .filter(LoadStep::followsByItself)
@@ -41,19 +41,19 @@ public final class LoadFaults implements StateListener {
                 .toList();
     }
 
-    /** Decides that these records are to be committed before that reply is given. The process halts if that was asked for. */
+    /** Returns the decision to commit the records and then reply. Halts the process if a fault point is armed. */
     <R> Decision<R> propose(R reply, List<? extends LoadRecord> records) {
         records.forEach(record -> points.reached(LoadStep.of(record).before()));
         return new Decision<>(reply, List.copyOf(records));
     }
 
-    /** True if one of these is held: then none of them is to be proposed. */
+    /** True if any of the records is held, in which case none may be proposed. */
     boolean isHeld(List<? extends LoadRecord> records) {
         return records.stream()
                 .anyMatch(record -> points.isHeld(LoadStep.of(record).before()));
     }
 
-    /** Tells when what was held goes on, released or to its halt; on the thread that said so. */
+    /** Registers a listener for when a held step is released or switched to halting. It runs on the thread that does so. */
     void onRelease(Runnable listener) {
         points.onRelease(listener);
     }

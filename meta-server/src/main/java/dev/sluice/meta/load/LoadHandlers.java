@@ -41,7 +41,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers the four requests of clients: start, control, query, clear. */
+/** Handles the four bulk load requests: start, control, query and clear. */
 public final class LoadHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(LoadHandlers.class);
 
@@ -52,7 +52,9 @@ public final class LoadHandlers {
     private final LoadOptions options;
     private final Function<Gpid, Map<HostPort, Long>> keptUntilMs;
 
-    /** @param keptUntilMs nodes that may come back to a partition, and until when no other takes their places, since 1970 */
+    /**
+     * Creates the handlers. {@code keptUntilMs} gives a partition's offline former members and until when (Unix time) each is not replaced.
+     */
     public LoadHandlers(
             MetaLeader leader,
             EventLoop loop,
@@ -68,7 +70,7 @@ public final class LoadHandlers {
         this.keptUntilMs = keptUntilMs;
     }
 
-    /** Adds the handlers to a server's table. */
+    /** Registers the handlers. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.START_BULK_LOAD, this::start, error -> started(error, ""))
                 .write(AdminRpcs.CONTROL_BULK_LOAD, this::control, error -> controlled(error, ""))
@@ -139,7 +141,7 @@ public final class LoadHandlers {
         });
     }
 
-    /** Everything that can be checked without fetching, and nothing of it recorded. */
+    /** A dry run: performs all checks that need no download, and commits nothing. */
     private CompletableFuture<StartBulkLoadResponse> forecast(StartCheck check, LoadSource source) {
         CompletableFuture<StartBulkLoadResponse> answer = new CompletableFuture<>();
         loop.execute(() -> {
@@ -217,7 +219,7 @@ public final class LoadHandlers {
                 .setAppId(app.id());
     }
 
-    /** How much of each partition its slowest member has, in percent; on the leader's event loop. */
+    /** The download progress of each partition's slowest member, in percent. Must be called on the leader's event loop. */
     public List<Integer> percents(AppLoad load) {
         LoadQuery query = new LoadQuery("", 0, driver.nodes()::isLive, driver.turns()::mayPublish, this::keptForMs);
         return query.of(load, driver.reportsOf(load)).getBulkLoadStates().stream()

@@ -6,18 +6,18 @@ import dev.sluice.common.config.Options;
 import java.util.function.IntSupplier;
 
 /**
- * How the leader treats loads.
+ * The leader's settings for loads.
  *
  * @param verify full, checksum or size
- * @param minReplicaCount members that a partition needs to go on; never more than the app should have
- * @param tinyFilesMax files of a partition, if they are smaller than {@link #TINY_BYTES} on average
- * @param nodeIngestingMax partitions of a node that may publish at once; asked each time
+ * @param minReplicaCount the members that a partition needs to make progress, capped at the app's replica count
+ * @param tinyFilesMax the maximum files per partition if their average size is below {@link #TINY_BYTES}
+ * @param nodeIngestingMax the maximum partitions per node that publish concurrently; read on each use
  */
 public record LoadOptions(String verify, int minReplicaCount, int tinyFilesMax, IntSupplier nodeIngestingMax) {
-    /** Below that a file is tiny: many of them at once cost an engine more than their bytes. */
+    /** Smaller files count as tiny. Many tiny files burden the storage engine out of proportion to their size. */
     static final long TINY_BYTES = 8L << 20;
 
-    /** More tiny files than that are no set to load. */
+    /** A file set with more tiny files in a partition is rejected. */
     public static final Option<Integer> TINY_FILES_MAX = Options.integer("meta_server", "bulk_load_tiny_files_max")
             .defaultValue(500)
             .range(1, Manifest.FILES_MAX)
@@ -25,7 +25,7 @@ public record LoadOptions(String verify, int minReplicaCount, int tinyFilesMax, 
                     "SST files that a partition of a file set may have if they are smaller than 8 MiB on average. Where rows lie "
                             + "already, each may become a file of level 0, which slows down reads and stops writes.");
 
-    /** So many partitions of a node publish at once. */
+    /** The maximum number of partitions per node that publish concurrently. */
     public static final Option<Integer> NODE_INGESTING_MAX = Options.integer(
                     "meta_server", "bulk_load_node_max_ingesting_count")
             .defaultValue(4)
@@ -35,7 +35,7 @@ public record LoadOptions(String verify, int minReplicaCount, int tinyFilesMax, 
                             + "while a load publishes, and that takes longer.")
             .mutable();
 
-    /** How much of a file set is looked at before it counts as staged. */
+    /** How thoroughly files are verified before they count as staged. */
     public static final Option<String> VERIFY = Options.choice(
                     "meta_server", "bulk_load_verify", "full", "checksum", "size")
             .defaultValue("full")

@@ -8,29 +8,29 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The durable steps of a load: each record of its own is one of these. A load also changes by records about its app, which is
- * dropped, or gets another configuration: these are not steps of the load.
+ * The durable steps of a load, one for each kind of load record. Dropping the app or reconfiguring a partition also changes a load, but
+ * does not count as a step.
  */
 enum LoadStep {
     /** An operator starts a load. */
     START(false),
-    /** All manifests were read. */
+    /** The digests of the manifests are recorded. */
     PIN_MANIFESTS(true),
-    /** In some partitions every member is staged; if these were the last, the load is DOWNLOADED by this. */
+    /** All members of some partitions have staged their files. After the last partition, the load is DOWNLOADED. */
     NOTE_STAGED(true),
     /** The load becomes visible: the step from DOWNLOADED to INGESTING. */
     PUBLISH(true),
-    /** The result is certain: after publish SUCCEED, before it FAILED or CANCELED. */
+    /** The result is decided: SUCCEED after the publish, FAILED or CANCELED before it. */
     DECIDE_RESULT(true),
-    /** Nobody has anything of the load any more. */
+    /** All replicas have cleaned up. */
     END(true),
     /** An operator asks for a pause. */
     ASK_PAUSE(false),
     /** Every live member has stopped. */
     PAUSE(true),
-    /** An operator has a paused load go on. */
+    /** An operator resumes a paused load. */
     RESTART(false),
-    /** An operator has the result forgotten. */
+    /** An operator clears the result. */
     CLEAR(false);
 
     private final boolean followsByItself;
@@ -75,17 +75,17 @@ enum LoadStep {
         throw new IllegalArgumentException("no record moves a load to " + to);
     }
 
-    /** The point before the record is proposed. */
+    /** The name of the fault point before the record is proposed. */
     String before() {
         return "load.before-" + word();
     }
 
-    /** The point at which it is committed and no directive or reply has gone out. */
+    /** The name of the fault point after the record is committed and before any directive or reply is sent. */
     String after() {
         return "load.after-" + word();
     }
 
-    /** True if it need not be asked for by an operator; only such a step can be held. */
+    /** True if the step needs no operator request. Only such a step can be held. */
     boolean followsByItself() {
         return followsByItself;
     }

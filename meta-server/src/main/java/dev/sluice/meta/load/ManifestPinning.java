@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the manifests of a load read, and their digests recorded, one piece after the other; or the load failed, if they cannot be read
- * or the nodes have no room. Belongs to the leader's event loop.
+ * Reads the manifests of a load and commits their digests in batches. Fails the load if they cannot be read or the nodes lack disk space.
+ * Confined to the leader's event loop.
  */
 final class ManifestPinning {
     private static final Logger LOG = LoggerFactory.getLogger(ManifestPinning.class);
@@ -25,7 +25,7 @@ final class ManifestPinning {
     private final Nodes nodes;
     private final ManifestReader manifests;
     private final LoadDecisions decisions;
-    /** Ids of loads. Until all is recorded they are not read again. */
+    /** The ids of loads whose manifests are being read or committed, so that they are not read twice. */
     private final Set<Long> reading = new HashSet<>();
 
     ManifestPinning(MetaLeader leader, EventLoop loop, Nodes nodes, ManifestReader manifests, LoadDecisions decisions) {
@@ -40,7 +40,7 @@ final class ManifestPinning {
         reading.clear();
     }
 
-    /** Begins to read, if that is due and not under way. */
+    /** Starts reading the manifests if the load needs them and no read is in progress. */
     void consider(AppLoad load) {
         long loadId = load.loadId();
         int appId = load.plan().appId();
@@ -76,7 +76,7 @@ final class ManifestPinning {
 
     private List<LoadChange> pinOrRefuse(AppLoad load, long loadId, List<ManifestPin> pins, int from) {
         if (!load.needsManifests()) {
-            // Now, and not with the reply: the load may go on by then, and would wait for this reading.
+            // Not deferred to the reply: the load may have resumed by then and would wait for this read.
             reading.remove(loadId);
         }
         Optional<LoadError> shortage = from == 0 ? SpaceCheck.findShortage(load, pins, nodes) : Optional.empty();

@@ -29,11 +29,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** Reads the manifests of a load on the threads of its store, which also look at what start requests name. */
+/** Reads the manifests of a load on its store's threads, which also run the store checks of start requests. */
 final class ManifestReader implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 6;
     private static final Backoff BACKOFF = new Backoff(200, 6_400);
-    /** Within what clients wait for the answer to a start. */
+    /** Shorter than the client's timeout for a start request. */
     private static final long ASK_LIMIT_MS = 10_000;
 
     private final BlockStores stores;
@@ -45,10 +45,10 @@ final class ManifestReader implements AutoCloseable {
     private final StopSignal stop = new StopSignal();
 
     /**
-     * @param limitMs how long a store may take for one partition's manifest and the sizes of its files
-     * @param tinyFilesMax files of a partition, if they are tiny on average
-     * @param timer measures the time of a store
-     * @param threads of each store
+     * @param limitMs the timeout for reading one partition's manifest and file sizes
+     * @param tinyFilesMax the maximum files per partition if they are tiny on average
+     * @param timer schedules the timeouts
+     * @param threads the executors of each store
      */
     ManifestReader(BlockStores stores, long limitMs, int tinyFilesMax, EventLoop timer, StoreExecutors threads) {
         this.stores = stores;
@@ -59,7 +59,7 @@ final class ManifestReader implements AutoCloseable {
     }
 
     private Executor threads(String store, String owner) {
-        // Names that clients make up share one.
+        // Unknown store names share one pool, since clients can supply any name.
         return threads.of(stores.names().contains(store) ? store : "unknown", owner);
     }
 
@@ -68,7 +68,7 @@ final class ManifestReader implements AutoCloseable {
         return threads(set.provider(), StoreExecutors.owner(set.root() + "/" + set.cluster(), set.app()));
     }
 
-    /** Asks a store, on one of its threads; fails with a {@link SourceException} if it does not answer in time. */
+    /** Runs a call on one of the store's threads. Fails with a {@link SourceException} on timeout. */
     <T> CompletableFuture<T> ask(String store, String owner, String what, Callable<T> question) {
         CompletableFuture<T> answer =
                 withinLimit(new CompletableFuture<>(), what, store, Math.min(limitMs, ASK_LIMIT_MS));
@@ -81,12 +81,12 @@ final class ManifestReader implements AutoCloseable {
     }
 
     /**
-     * Reads all; hears either the pins, by partition index, or the first error. On any thread.
+     * Reads all manifests and reports either the pins, by partition index, or the first error. Callbacks run on any thread.
      *
      * @param format the format version that the cluster writes
      */
     void read(AppLoad load, int format, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
-        // Opening the store may take long, too.
+        // Opening the store may block too.
         threads(load).execute(() -> readInfo(load, format, onRead, onFailed));
     }
 
@@ -139,7 +139,7 @@ final class ManifestReader implements AutoCloseable {
                     all.completeExceptionally(failure);
                 }
             }));
-            // One that waits for a thread is not late yet; once another failed, it need not begin.
+            // The timeout starts only when the read gets a thread. After one read has failed, the rest are skipped.
             threads(load).execute(() -> {
                 if (!all.isDone()) {
                     complete(
@@ -161,7 +161,10 @@ final class ManifestReader implements AutoCloseable {
         });
     }
 
-    /** Some descriptions do not name their manifests, and a set may be replaced while they are read: it must still fit them. */
+    /**
+     * Rereads the description and checks that it still fits: the set may have been replaced meanwhile, and some descriptions list no
+     * manifests.
+     */
     private void requireOneBuild(
             FileSetSource source,
             AppLoad load,
@@ -204,7 +207,7 @@ final class ManifestReader implements AutoCloseable {
         return limitMs + source.store().retryMs().orElse(0);
     }
 
-    /** Fails it with the store's name if the store does not answer in time. */
+    /** Fails {@code result} on timeout, with an error that names the store. */
     private <T> CompletableFuture<T> withinLimit(CompletableFuture<T> result, String what, String store, long millis) {
         EventLoop.Timer limit = timer.schedule(
                 millis,
@@ -253,7 +256,7 @@ final class ManifestReader implements AutoCloseable {
         T read() throws SourceException;
     }
 
-    /** Asks again for what may be answered next time; the error is told for what it was read. */
+    /** Retries transient errors with backoff. The final error names {@code what}. */
     private <T> T retried(BlockStore store, String what, Read<T> read) {
         try {
             long waitedMs = 0;

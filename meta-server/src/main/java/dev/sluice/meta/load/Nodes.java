@@ -5,17 +5,17 @@ import dev.sluice.common.HostPort;
 import java.util.Collection;
 import java.util.OptionalLong;
 
-/** What a load asks of the replica servers; on the leader's event loop. */
+/** The view of the replica servers that a load needs. Must be used on the leader's event loop. */
 public interface Nodes {
-    /** False once the node is dead: then it is not waited for. */
+    /** False once the node is dead, so that the load no longer waits for it. */
     boolean isLive(HostPort node);
 
-    /** Free bytes of its disks, as it last said; empty if it has not. */
+    /** The free disk space that the node last reported; empty before its first report. */
     OptionalLong freeBytes(HostPort node);
 
-    /** The newest epoch that any app has ended, or is to end. */
+    /** The newest epoch that any app has ended or is about to end. */
     long newestEpoch();
 
-    /** What their members are told of these partitions in loads is another thing now. */
+    /** Resends the directives of these partitions, because their orders have changed. */
     void tell(Collection<Gpid> partitions);
 }

@@ -15,20 +15,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the nodes have room for a load, before anything of it is fetched: a set that fits nowhere would wait for room for ever.
+ * Checks that the nodes have enough disk space before a load downloads anything. Otherwise the load could wait for space forever.
  *
- * <p>Only a first look: what other loads and clients write meanwhile is not known here, and each replica looks again.
+ * <p>This is only a preflight check. It ignores concurrent loads and client writes, and each replica checks again.
  */
 final class SpaceCheck {
-    /** What the replica servers keep free. */
+    /** The disk space that replica servers keep free. */
     private static final long RESERVE_BYTES = DownloadOptions.DEFAULTS.reserveBytes();
 
     private SpaceCheck() {}
 
-    /** What a node is to hold of a load. */
+    /** The disk space that a load needs on one node. */
     private record Need(HostPort node, long bytes, int partitions, long freeBytes) {
         boolean isMet() {
-            // The sizes are the source's, so they are not added up to more than a long holds.
+            // The sizes come from the source and may be huge, so avoid an addition that could overflow.
             return bytes == 0 || freeBytes - RESERVE_BYTES >= bytes;
         }
 
@@ -46,7 +46,7 @@ final class SpaceCheck {
     }
 
     /**
-     * The worst shortage, if there is one. Nodes that are dead, or have not said what is free, are left out.
+     * The largest shortage, if any. Dead nodes and nodes that have not reported their free space are skipped.
      *
      * @param pins by partition index
      */

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A start that a client asks for, checked in the order and with the words of the client protocol. Behind the words stands the
- * reason, where there is more to say.
+ * Validates a request to start a load. The order of the checks and the error messages follow the client protocol; details are appended to
+ * the messages where available.
  */
 final class StartCheck {
     private static final Logger LOG = LoggerFactory.getLogger(StartCheck.class);
@@ -42,7 +42,7 @@ final class StartCheck {
         this.priority = priority;
     }
 
-    /** Why a start is not carried out. */
+    /** The rejection of a start request. */
     static final class Refusal extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -58,7 +58,7 @@ final class StartCheck {
         }
     }
 
-    /** What the state alone says: the app is there, does not load, and allows the mode. */
+    /** The checks that need only the meta state: the app exists, has no load in progress, and allows the mode. */
     static StartCheck of(MetaState state, StartBulkLoadRequest request) throws Refusal {
         App app = state.findApp(request.getAppName()).orElse(null);
         if (app == null) {
@@ -104,22 +104,22 @@ final class StartCheck {
         return app;
     }
 
-    /** Nothing is to be recorded. */
+    /** True if nothing is to be committed. */
     boolean isDryRun() {
         return request.isDryRun();
     }
 
-    /** It reads no files. */
+    /** True for a rollback, which reads no files. */
     boolean isRollback() {
         return mode == LoadMode.ROLLBACK;
     }
 
-    /** The name of the store to be asked, as the client gives it. */
+    /** The store name as given by the client, not yet validated. */
     String store() {
         return String.valueOf(request.getFileProviderType());
     }
 
-    /** The load, if this state still allows it. */
+    /** Repeats the checks against {@code state} and returns the plan of the load. */
     LoadPlan plan(MetaState state, long wallMs, LoadSource source, LoadOptions options) throws Refusal {
         App now = of(state, request).app;
         if (now.id() != app.id()) {
@@ -142,7 +142,7 @@ final class StartCheck {
                 wallMs);
     }
 
-    /** What the request wants; Pegasus' tools say it by their own flag. */
+    /** The requested mode. Pegasus' tools set the ingest-behind flag instead. */
     private static LoadMode mode(StartBulkLoadRequest request) throws Refusal {
         LoadMode mode = request.isSetMode()
                 ? LoadMode.findByValue(request.getMode())
@@ -155,7 +155,7 @@ final class StartCheck {
         return mode;
     }
 
-    /** What the request wants; Pegasus' tools say nothing of it. */
+    /** The requested priority. Pegasus' tools do not set it. */
     private static int priority(StartBulkLoadRequest request) throws Refusal {
         int priority = request.getPriority();
         if (priority < LoadPlan.PRIORITY_MIN || priority > LoadPlan.PRIORITY_MAX) {
@@ -166,7 +166,7 @@ final class StartCheck {
         return priority;
     }
 
-    /** What the store says: it is there, and has a file set that fits the app. Blocks. */
+    /** The checks that need the store: it exists and holds a file set that fits the app. Blocks. */
     LoadSource findSource(BlockStores stores) throws Refusal {
         BlockStore store;
         try {

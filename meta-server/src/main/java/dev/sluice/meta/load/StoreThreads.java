@@ -30,7 +30,7 @@ public final class StoreThreads implements StoreExecutors, AutoCloseable {
                 THREADS_PER_STORE);
     }
 
-    /** Ends all; what waits for a store is interrupted. */
+    /** Shuts down all pools and interrupts blocked store calls. */
     @Override
     public void close() {
         threads.values().forEach(KeyedThreads::close);

@@ -14,11 +14,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
-/** Has {@link PublishTurns} give partitions their turns when something has changed, and tells their nodes. Belongs to the leader's event loop. */
+/**
+ * Runs {@link PublishTurns} after changes to decide which partitions may publish, and notifies their nodes. Confined to the leader's event
+ * loop.
+ */
 final class TurnsDriver {
-    /** Turns are given at most so often, if partitions are not many: all are looked at for it. */
+    /** Base interval between updates. It grows with the partition count, since each update scans all partitions. */
     private static final long PAUSE_MS = 10;
-    /** What changes turns without being told is noticed after this time. */
+    /** The polling interval for changes that trigger no event. */
     private static final long BEAT_MS = 1_000;
 
     private final MetaLeader leader;
@@ -55,7 +58,7 @@ final class TurnsDriver {
         turns.clear();
     }
 
-    /** Gives them soon. */
+    /** Schedules an update of the publish turns. */
     void plan() {
         if (!planned) {
             planned = true;
@@ -70,7 +73,7 @@ final class TurnsDriver {
         }
     }
 
-    /** Gives them now. */
+    /** Updates the publish turns immediately. */
     void give() {
         if (!leading.getAsBoolean()) {
             return;
@@ -84,7 +87,7 @@ final class TurnsDriver {
         planBeat();
     }
 
-    /** As long as somebody publishes: a turn may last too long, and the limit may be another one. */
+    /** Polls while any load is publishing, since a turn may time out or the limit may change. */
     private void planBeat() {
         boolean publishes = loads().stream().anyMatch(load -> load.phase().goal() == LoadGoal.PUBLISH);
         if (publishes && !beatPlanned) {

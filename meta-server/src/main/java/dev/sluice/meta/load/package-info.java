@@ -1,9 +1,9 @@
 /**
- * The leader's side of loads: answers the four client requests, reads manifests, and turns what replicas report into
- * records.
+ * The meta leader's side of bulk loads: handles the client requests, reads manifests, and turns replica reports into journal records. Start
+ * with {@link dev.sluice.meta.load.LoadDriver}.
  *
- * <p>What is decided is decided by {@link dev.sluice.bulkload.load.app.AppLoad} on the meta state; nothing is remembered here
- * but what replicas say of their progress. A new leader hears that again.
+ * <p>{@link dev.sluice.bulkload.load.app.AppLoad} makes the decisions. This package keeps only the replicas' progress, which a new leader
+ * gets again.
  */
 @NullMarked
 package dev.sluice.meta.load;
