@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
 
-/** What the protocol has and Sluice does not: it says so, so that a client does not wait or try again. */
+/** Rejects the protocol's RPCs that Sluice does not implement, so that clients do not wait or retry. */
 final class AbsentServices {
     private static final String ABSENT = "this cluster has no such service";
 

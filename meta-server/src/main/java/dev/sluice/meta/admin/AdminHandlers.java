@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the administration calls of the client protocol at one meta server; those of bulk load are elsewhere. */
+/** Handles the admin RPCs of the client protocol, except those for bulk loads, app checkpoints and epochs. */
 public final class AdminHandlers {
     private final MetaLeader leader;
     private final LiveNodes nodes;
@@ -27,9 +27,9 @@ public final class AdminHandlers {
     private final Executor commandExecutor;
 
     /**
-     * @param config with the options of {@link AdminOptions}
-     * @param survey of what nodes hold, if this server was started to recover a lost meta group
-     * @param commands answered as remote commands, on the executor, by leader and followers alike
+     * Creates the handlers. {@code config} must have the options of {@link AdminOptions}.
+     * @param survey the nodes' disk contents if this server was started to recover a lost meta group; otherwise null
+     * @param commands the remote commands, which run on the executor on both leader and followers
      */
     public AdminHandlers(
             MetaLeader leader,
@@ -50,7 +50,7 @@ public final class AdminHandlers {
         this.commandExecutor = commandExecutor;
     }
 
-    /** Adds the handlers to the table of a server that has not started yet. */
+    /** Registers the handlers. Must be called before the RPC server starts. */
     public void register(RpcHandlers handlers) {
         LeaderGate gate = new LeaderGate(leader, identity.self(), handlers, survey != null);
         registerApps(gate);

@@ -4,7 +4,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 
-/** What an operator may ask of apps. */
+/** The options that limit app administration. */
 public final class AdminOptions {
     private static final String SECTION = "meta_server";
 

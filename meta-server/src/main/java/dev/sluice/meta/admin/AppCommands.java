@@ -82,7 +82,7 @@ final class AppCommands {
                     refuseDrop(options.isSuccessIfNotExist() ? ErrorCode.ERR_OK : ErrorCode.ERR_APP_NOT_EXIST));
         }
         if (clock.awaitsHeartbeat()) {
-            // Clients retry. The retention period must not start at a time that only one clock vouches for.
+            // Clients retry. The retention period must not start at a time that no second clock confirms.
             return Decision.reply(refuseDrop(ErrorCode.ERR_SERVICE_NOT_ACTIVE));
         }
         long nowSecond = clock.laterMs() / 1000;
@@ -114,7 +114,7 @@ final class AppCommands {
         return recallFromBestCopies(state, new AppRecalled(appId, name));
     }
 
-    /** Answers {@code ERR_SERVICE_NOT_ACTIVE}, which clients retry, while the recall needs a moment longer. */
+    /** Replies {@code ERR_SERVICE_NOT_ACTIVE}, which clients retry, while the recall cannot be completed yet. */
     private Decision<RecallAppResponse> recallFromBestCopies(MetaState state, AppRecalled recalled) {
         ClusterView view = care.view(state);
         List<Configuration> changed = new ArrayList<>();

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates apps. A reply rests on what is recorded; that the partitions are served is awaited by who sends it. */
+/** Creates apps. The reply is ready once the app is committed; the caller waits for its partitions to be served. */
 public final class AppCreation {
     private static final Logger LOG = LoggerFactory.getLogger(AppCreation.class);
     private static final int APP_TYPE_LENGTH_MAX = 256;
@@ -26,7 +26,7 @@ public final class AppCreation {
     private final Config config;
     private final PartitionCare care;
 
-    /** @param care tells whether the cluster is frozen */
+    /** Creates the command factory. {@code care} tells whether the cluster is frozen. */
     public AppCreation(LiveNodes nodes, Config config, PartitionCare care) {
         this.nodes = nodes;
         this.config = config;

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The envs that an app may have, and which values they take. */
+/** The supported app envs and the validation of their values. */
 public final class AppEnvs {
     private static final long MIB = 1L << 20;
     private static final Pattern LIMIT = Pattern.compile("(\\d{1,18})[KM]?\\*(delay|reject)\\*(\\d{1,9})");
@@ -26,21 +26,21 @@ public final class AppEnvs {
     private static final int ENVS_MAX = 1000;
     private static final int NAME_LENGTH_MAX = 256;
     private static final int VALUE_LENGTH_MAX = 64 << 10;
-    /** Of all that one request sets: an entry of the journal has a limit, and a leader whose entry is above it steps down. */
+    /** Maximum total length per request. Journal entries are limited, and a leader that proposes a larger one steps down. */
     private static final int LENGTH_MAX = 512 << 10;
 
     private static final Map<String, Rule> RULES = rules();
-    /** Given when an app is created, and kept for good: its rows are written by it. */
+    /** Envs that are set at creation and are immutable, because they determine the format of the app's rows. */
     private static final Map<String, Rule> FIXED = Map.of("value_version", choice("0", "1", "2"));
     /** Checked when an app is created. */
     private static final Map<String, Rule> RULES_AT_CREATION = rulesAtCreation();
 
     /**
-     * What an env takes.
+     * The allowed values of an env.
      *
      * @param type bool, int or string
-     * @param expected for a person
-     * @param sample that is accepted
+     * @param expected a human-readable description
+     * @param sample a valid example
      */
     private record Rule(String type, Predicate<String> accepts, String expected, String sample) {
         private Rule withSample(String other) {
@@ -63,21 +63,21 @@ public final class AppEnvs {
         return described;
     }
 
-    /** All that an app may have, also those that are given only when it is created. */
+    /** The names of all supported envs, including those that can only be set at creation. */
     static Set<String> names() {
         Set<String> names = new TreeSet<>(RULES.keySet());
         names.addAll(FIXED.keySet());
         return names;
     }
 
-    /** What is wrong with the first bad one, by name; nothing if all may be set. */
+    /** The error for the first invalid env in name order; empty if all are valid. */
     static Optional<String> findProblem(Map<String, String> envs) {
         return problems(envs, name -> true, RULES).findFirst();
     }
 
     /**
-     * The same for a new app. The protocol checks only those that shape its databases there, and takes others as they are,
-     * also such as nobody knows: whoever uses an env ignores a value that is none.
+     * Like {@code findProblem}, for a new app. The protocol validates only the envs that shape the storage engine and accepts all others,
+     * even unknown ones, so code that reads an env must ignore an invalid value.
      */
     static Optional<String> findProblemOfNewApp(Map<String, String> envs) {
         return problems(envs, RULES_AT_CREATION::containsKey, RULES_AT_CREATION).findFirst();
@@ -119,7 +119,7 @@ public final class AppEnvs {
                         "app_env '" + name + "' has the invalid value '" + value + "', expected " + rule.expected);
     }
 
-    /** True if an app keeps that env as it was created with it. */
+    /** True if the env cannot be changed after the app is created. */
     static boolean isFixed(String name) {
         return FIXED.containsKey(name);
     }

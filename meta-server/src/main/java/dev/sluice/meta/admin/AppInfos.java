@@ -6,7 +6,7 @@ import dev.sluice.meta.state.Restores;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 
-/** Apps as clients see them. */
+/** Converts apps to their wire representation. */
 final class AppInfos {
     private AppInfos() {}
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Lists apps by id, the dropped ones among them, filtered by status and name. */
+/** Lists apps by id, including dropped apps, filtered by status and name. */
 final class AppList {
     private AppList() {}
 

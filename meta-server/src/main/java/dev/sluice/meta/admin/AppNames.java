@@ -1,10 +1,10 @@
 package dev.sluice.meta.admin;
 
-/** Which names an app may have: they become parts of paths in stores. */
+/** Validates app names, which become path components in block stores. */
 final class AppNames {
     private static final int LENGTH_MAX = 255;
 
-    /** What a refusal tells the user. */
+    /** The rule as stated in error messages. */
     static final String RULE = "use 1 to " + LENGTH_MAX + " characters, without slashes or control characters";
 
     private AppNames() {}

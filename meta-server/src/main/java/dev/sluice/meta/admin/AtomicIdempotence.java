@@ -14,7 +14,7 @@ import dev.sluice.wire.admin.SetAtomicIdempotentRequest;
 import dev.sluice.wire.admin.SetAtomicIdempotentResponse;
 import java.util.Optional;
 
-/** A flag of an app that tools set and show. It changes nothing: a mutation always carries results. */
+/** Gets and sets an app's atomic-idempotent flag for Pegasus' tools. It has no effect, since mutations always carry results. */
 final class AtomicIdempotence {
     private final PartitionCare care;
 

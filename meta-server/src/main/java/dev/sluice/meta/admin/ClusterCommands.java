@@ -12,11 +12,11 @@ import dev.sluice.wire.admin.MetaControlResponse;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import org.jspecify.annotations.Nullable;
 
-/** How much the meta server does by itself. */
+/** Gets and sets the cluster's function level. */
 final class ClusterCommands {
     private ClusterCommands() {}
 
-    /** Sets the level and answers the old one; {@code FL_INVALID} only asks. */
+    /** Sets the level and replies with the previous one. {@code FL_INVALID} only queries it. */
     static Command<MetaControlResponse> control(MetaControlRequest request) {
         return (state, wallMs) -> decide(state, request.getLevel());
     }

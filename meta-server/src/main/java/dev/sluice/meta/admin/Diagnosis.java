@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Which partitions have no live member or wait for an election, and what the nodes that may have something of them hold. */
+/** Lists the partitions that have no live member or await an election, with the replicas that nodes still hold of them. */
 final class Diagnosis {
     private static final long UNKNOWN = -1;
 
@@ -102,7 +102,7 @@ final class Diagnosis {
                 .setLastPreparedDecree(replica == null ? UNKNOWN : replica.lastPreparedDecree());
     }
 
-    /** Tools rank copies by this ballot. The ballot that a replica has last heard of says nothing about its log. */
+    /** Tools rank copies by this ballot. The newest ballot that a replica has seen says nothing about its log. */
     private static Ballot ballotOfData(ReplicaView replica) {
         return replica.lastPreparedBallot().equals(Ballot.NONE) ? replica.ballot() : replica.lastPreparedBallot();
     }

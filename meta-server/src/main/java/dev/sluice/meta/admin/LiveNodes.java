@@ -3,13 +3,13 @@ package dev.sluice.meta.admin;
 import dev.sluice.common.HostPort;
 import java.util.List;
 
-/** Which replica servers are alive, as the leader sees it now. Called from any thread; must not block. */
+/** The leader's current view of which replica servers are alive. Must be thread-safe and must not block. */
 @FunctionalInterface
 public interface LiveNodes {
     /** A replica server that has registered. */
     record LiveNode(HostPort address, boolean alive) {}
 
-    /** All that ever registered. */
+    /** All registered nodes, alive or not. */
     List<LiveNode> nodes();
 
     default boolean isAlive(HostPort address) {

@@ -21,8 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Compactions that somebody asks for. What is asked is kept as envs of the app, which reach replicas with their directives as
- * all envs do: each member compacts once when it sees another trigger than it has compacted for, and then reports that one.
+ * Starts and queries manual compactions. A request is stored in the app's envs, which reach the replicas in their directives. Each member
+ * compacts once when it sees a new trigger value, and then reports that trigger.
  */
 final class ManualCompaction {
     private static final String DISABLED = "manual_compact.disabled";
@@ -73,8 +73,8 @@ final class ManualCompaction {
     }
 
     /**
-     * How many of the replicas that the partitions should have are compacted. One that a partition lacks counts as not
-     * compacted, one that it has too many makes no more than all.
+     * The compacted replicas as a percentage of the target replica count. Missing replicas count as not compacted, and surplus replicas
+     * never raise the result above 100.
      */
     static int percentDone(App app, List<Partition> partitions, ClusterView view, long trigger) {
         long finished = 0;
@@ -125,7 +125,7 @@ final class ManualCompaction {
         return envs;
     }
 
-    /** All of it is one record: no replica sees the trigger of one request with the level of another. */
+    /** Uses a single record, so that no replica sees the trigger of one request with the level of another. */
     private static Decision<StartManualCompactResponse> store(App app, long trigger, SortedMap<String, String> envs) {
         envs.entrySet().removeIf(env -> env.getValue().equals(app.envs().get(env.getKey())));
         StartManualCompactResponse reply =
@@ -140,15 +140,15 @@ final class ManualCompaction {
     }
 
     /**
-     * The trigger of a request that names none. Only another trigger than the last starts a compaction, also within the same
-     * second and where the clock went back.
+     * The trigger for a request that has none. Only a changed trigger starts a compaction, so it must differ from the last one even within
+     * the same second or after the clock has stepped back.
      */
     private static long next(App app, long nowSecond) {
-        // Behind the highest long comes the lowest, and the greater one is now, which is another too.
+        // On overflow the sum is negative and the current time wins, which also differs from the last trigger.
         return Math.max(nowSecond, trigger(app).orElse(0) + 1);
     }
 
-    /** Empty too for a value that is none: an app may have been created with it. */
+    /** Also empty for an invalid value, with which an app may have been created. */
     private static OptionalLong trigger(App app) {
         try {
             long trigger = Long.parseLong(app.envs().getOrDefault(TRIGGER, "0"));

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * As what a meta server presents itself to clients.
+ * The identity that a meta server reports to clients.
  *
- * @param self where clients reach this server
- * @param clusterName as an operator named the cluster
- * @param metaServers where clients reach the servers that are in the group now; from any thread
- * @param format the format version that the cluster writes, and what a newer one waits for; from any thread
+ * @param self this server's client address
+ * @param clusterName the cluster name configured by the operator
+ * @param metaServers the client addresses of the group's current members; thread-safe
+ * @param format describes the cluster's format version and what blocks a newer one; thread-safe
  */
 public record MetaIdentity(
         HostPort self, String clusterName, Supplier<List<HostPort>> metaServers, Supplier<String> format) {}

@@ -7,9 +7,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How many moves are under way, in words.
+ * Formats the number of moves in progress.
  *
- * @param moves of the balancer and of operators
+ * @param moves the moves of the balancer and of operators
  */
 public record MoveCounts(Collection<Move> moves) {
     public MoveCounts {

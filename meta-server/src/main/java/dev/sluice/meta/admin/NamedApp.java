@@ -27,15 +27,15 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The app that an administration call is about, if those who administer the app may make it. What is not here concerns the
- * cluster, such as making or renaming an app.
+ * Resolves the app that an admin request targets, for requests that the app's administrators may make. Requests not listed here, such as
+ * creating or renaming an app, are cluster-level.
  */
 public final class NamedApp {
     private static final Map<Class<?>, Function<TBase<?, ?>, @Nullable String>> NAMES = names();
 
     private NamedApp() {}
 
-    /** The envs of the app; none if the call is about none, or one that is not there. */
+    /** The envs of the target app; empty if the request targets no app or the app does not exist. */
     public static Map<String, String> envsOf(MetaState state, TBase<?, ?> request) {
         return find(state, request).<Map<String, String>>map(App::envs).orElse(Map.of());
     }
@@ -66,7 +66,7 @@ public final class NamedApp {
         put(names, ControlBulkLoadRequest.class, ControlBulkLoadRequest::getAppName);
         put(names, QueryBulkLoadRequest.class, QueryBulkLoadRequest::getAppName);
         put(names, ClearBulkLoadStateRequest.class, ClearBulkLoadStateRequest::getAppName);
-        // It may name the app by its id too, and then another one.
+        // The request may also carry an app id, which could refer to a different app.
         put(names, StartBackupAppRequest.class, request -> request.getAppId() == 0 ? request.getAppName() : null);
         put(names, CancelBackupAppRequest.class, CancelBackupAppRequest::getAppName);
         put(names, PauseBackupAppRequest.class, PauseBackupAppRequest::getAppName);

@@ -23,12 +23,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The replica servers, and the cluster in a few words. */
+/** Answers the node list and cluster info queries. */
 final class NodeQueries {
     private final LiveNodes nodes;
     private final MetaIdentity identity;
     private final PartitionCare care;
-    /** Written by any thread. */
+    /** A cache, written from any thread. */
     private volatile @Nullable Spread lastSpread;
 
     NodeQueries(LiveNodes nodes, MetaIdentity identity, PartitionCare care) {
@@ -84,7 +84,7 @@ final class NodeQueries {
         return node.alive() ? NodeStatus.NS_ALIVE : NodeStatus.NS_UNALIVE;
     }
 
-    /** The last one that was counted serves as long as it holds: every replica server asks for the cluster now and then. */
+    /** Cached until the partitions or live nodes change, because every replica server polls the cluster info. */
     private Spread spread(MetaState state) {
         Set<HostPort> alive = nodes.nodes().stream()
                 .filter(LiveNode::alive)
@@ -99,10 +99,10 @@ final class NodeQueries {
     }
 
     /**
-     * How evenly the live nodes have partitions.
+     * How evenly partitions are spread over the live nodes.
      *
-     * @param primaries standard deviation of their numbers
-     * @param replicas the same
+     * @param primaries the standard deviation of primaries per node
+     * @param replicas the standard deviation of replicas per node
      */
     private record Spread(MetaState state, Set<HostPort> alive, String primaries, String replicas) {
         static Spread of(MetaState state, Set<HostPort> alive) {

@@ -13,24 +13,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the leader knows of partitions beside the records, and does with them. On its event loop, where not said otherwise. */
+/** The leader's unjournaled partition status and its replica moves. Call on the leader's event loop unless stated otherwise. */
 public interface PartitionCare {
-    /** What is known of the nodes, as of this state. */
+    /** A view of the nodes as of the given state. */
     ClusterView view(MetaState state);
 
-    /** The function level that holds: as it was set, but freezed at most while too few nodes are alive. From any thread. */
+    /** The effective function level: the configured one, capped at {@code FREEZED} while too few nodes are alive. Thread-safe. */
     FunctionLevel functionLevel(MetaState state);
 
-    /** The moves under way; from any thread. */
+    /** The moves in progress. Thread-safe. */
     Map<Gpid, Move> moves();
 
-    /** Begins a move; false if the partition has one already. */
+    /** Starts a move. Returns false if the partition already has one. */
     boolean begin(Gpid gpid, Move move);
 
-    /** True unless the partition's primary is known not to answer clients yet; from any thread. */
+    /** True unless the partition's primary is known not to be serving yet. Thread-safe. */
     boolean isServing(Partition partition);
 
-    /** What clients can read, for {@link RoutingQuery} names them a primary that answers; from any thread, as of this moment. */
+    /** Matches the partitions for which {@link RoutingQuery} returns a serving primary, given the nodes dead right now. Thread-safe. */
     default Predicate<Partition> isReadable() {
         Set<HostPort> dead = deadNodes();
         return partition -> partition.primary() != null
@@ -38,15 +38,15 @@ public interface PartitionCare {
                 && !dead.containsAll(partition.configuration().members());
     }
 
-    /** Done when clients are served in the whole app, or after {@code waitMs}. */
+    /** Completes when all partitions of the app are served, or after {@code waitMs}. */
     CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs);
 
-    /** True while a new leader gives its known nodes time to register: a node that is not alive now may be in a moment. */
+    /** True while a new leader waits for its known nodes to register, so a node that is not alive now may be shortly. */
     boolean awaitsNodes();
 
-    /** Done when {@link #awaitsNodes} is false, or after {@code waitMs}; from any thread. */
+    /** Completes when {@link #awaitsNodes} is false, or after {@code waitMs}. Thread-safe. */
     CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs);
 
-    /** Nodes that were not heard of for longer than any lease; from any thread. */
+    /** The nodes that have been silent for longer than any lease. Thread-safe. */
     Set<HostPort> deadNodes();
 }

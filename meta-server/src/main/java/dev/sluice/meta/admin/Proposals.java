@@ -27,11 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators propose for one partition: to move or copy its primary, to copy a secondary, to add or remove a member. The
- * actions of a proposal are taken together, as the move that they come to; the guardian carries it out.
+ * Handles an operator's reconfiguration proposal for one partition: move or copy the primary, copy a secondary, or add or remove a member.
+ * The actions of a proposal are combined into one move, which the guardian executes.
  *
- * <p>{@code ASSIGN_PRIMARY} is for a partition that has no live member or waits for an election: a node becomes its only member at once, with what it
- * has. What only the lost members had is lost; a node that has no replica at all is refused unless the proposal is forced.
+ * <p>{@code ASSIGN_PRIMARY} is for a partition that has no live member or awaits an election. The node immediately becomes the sole member,
+ * and data held only by the lost members is lost. A node without a replica is rejected unless the proposal is forced.
  */
 final class Proposals {
     private static final Logger LOG = LoggerFactory.getLogger(Proposals.class);
@@ -42,14 +42,14 @@ final class Proposals {
         this.care = care;
     }
 
-    /** What a proposal comes to. */
+    /** The result of a proposal. */
     record Outcome(ErrorCode error, Gpid gpid, @Nullable Move move) {}
 
     Command<Outcome> propose(ProposeBalancerRequest request) {
         return (state, wallMs) -> decide(state, wallMs, request);
     }
 
-    /** Begins the move of an accepted proposal. */
+    /** Starts the move of an accepted proposal. */
     ProposeBalancerResponse begin(Outcome outcome) {
         Move move = outcome.move();
         boolean busy = move != null && !care.begin(outcome.gpid(), move);
@@ -70,7 +70,7 @@ final class Proposals {
         if (partition == null || wanted == null) {
             return refused(gpid, ErrorCode.ERR_INVALID_PARAMETERS);
         }
-        // Too few live nodes freeze the cluster, and that is when an election waits.
+        // Allowed while frozen: too few live nodes cause both the freeze and a pending election.
         boolean endsElection = wanted.assigned() != null && partition.waitsForElection();
         if (!endsElection && !care.functionLevel(state).repairs()) {
             return refused(gpid, ErrorCode.ERR_STATE_FREEZED);
@@ -125,14 +125,14 @@ final class Proposals {
         return Decision.reply(new Outcome(error, gpid, null));
     }
 
-    /** The actions of a proposal, taken together. */
+    /** The combined actions of a proposal. */
     private record Wanted(
             @Nullable HostPort add,
             @Nullable HostPort primary,
             @Nullable HostPort remove,
             @Nullable HostPort demoted,
             @Nullable HostPort assigned) {
-        /** Null if the actions make no sense together. */
+        /** Null if the actions are not a valid combination. */
         static @Nullable Wanted of(ProposeBalancerRequest request) {
             HostPort[] nodes = new HostPort[5];
             for (ProposalAction action : request.getActionList()) {

@@ -13,11 +13,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Starts a cluster anew from what its replica servers hold, once, and only where the meta server was started for that. */
+/** Handles the request to rebuild a cluster from its replica servers. Allowed once, on a meta server started in recovery mode. */
 final class Recovery {
     private final @Nullable Survey survey;
 
-    /** @param survey null if this server was not started to recover */
+    /** {@code survey} is null unless this server was started in recovery mode. */
     Recovery(@Nullable Survey survey) {
         this.survey = survey;
     }

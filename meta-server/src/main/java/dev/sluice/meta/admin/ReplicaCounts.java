@@ -15,7 +15,7 @@ import dev.sluice.wire.admin.SetMaxReplicaCountRequest;
 import dev.sluice.wire.admin.SetMaxReplicaCountResponse;
 import java.util.Optional;
 
-/** How many replicas the partitions of an app should have. */
+/** Gets, sets and validates an app's replica count. */
 final class ReplicaCounts {
     static final String FREEZED = "the meta function level is freezed or below";
     static final String NODES_AWAITED = "the meta leader is new, and replica servers are still registering: try again";
@@ -30,7 +30,7 @@ final class ReplicaCounts {
         this.care = care;
     }
 
-    /** What speaks against so many replicas, if anything. */
+    /** Why the replica count is not allowed; empty if it is. */
     static Optional<String> findProblem(int count, Config config, LiveNodes nodes) {
         int min = config.get(AdminOptions.MIN_ALLOWED_REPLICA_COUNT);
         int max = config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT);

@@ -18,16 +18,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Who serves the partitions of an app. */
+/** Answers a client's query for the partition configurations of an app. */
 final class RoutingQuery {
     private RoutingQuery() {}
 
     /**
-     * The wanted partitions, all if none of the wanted ones exists. A partition that nobody serves yet has ballot 0 and no
-     * primary; one of which no member is left has none either, nor one whose primary does not serve yet: clients ask again.
+     * Returns the requested partitions, or all if none of them exists. An unconfigured partition has ballot 0 and no primary. The primary
+     * is also omitted if all members are dead or it is not serving yet, so that clients query again.
      *
-     * @param dead nodes that serve nothing any more
-     * @param isServing false for a partition whose primary would refuse clients
+     * @param dead the dead nodes
+     * @param isServing false for a partition whose primary would reject requests
      */
     static QueryConfigResponse answer(
             MetaState state, QueryConfigRequest request, Set<HostPort> dead, Predicate<Partition> isServing) {
@@ -37,7 +37,7 @@ final class RoutingQuery {
         }
         App app = found.get();
         List<Partition> all = state.partitionsOf(app.id());
-        // Each once: a list of a million times the same index is answered as well.
+        // Deduplicate, so that a million copies of one index do not inflate the reply.
         Set<Partition> wanted = new LinkedHashSet<>();
         for (int index : request.getPartitionIndices()) {
             if (index >= 0 && index < all.size()) {
@@ -66,7 +66,7 @@ final class RoutingQuery {
         return new QueryConfigResponse().setErr(Wire.error(error)).setPartitions(List.of());
     }
 
-    /** Not this server: one partition names the leader as its primary, if it is known. */
+    /** A redirect. The leader's address, if known, is sent as the primary of a single partition. */
     static QueryConfigResponse forward(Optional<HostPort> leader) {
         QueryConfigResponse reply = refuse(ErrorCode.ERR_FORWARD_TO_OTHERS);
         leader.ifPresent(address -> reply.setPartitions(List.of(new PartitionConfiguration()

@@ -11,10 +11,10 @@ public final class StateLimits {
     /** A replica server registers with one message that has the envs of every replica; this is half of the largest message. */
     private static final long ENV_BYTES_PER_NODE_MAX = 32L << 20;
 
-    /** The objects of one env, beside its name and value. */
+    /** The object overhead of one env, in addition to its name and value. */
     private static final int ENV_ENTRY_BYTES = 100;
 
-    /** The heap for one partition: its state, what the leader knows of its replicas, and space for garbage. */
+    /** The heap per partition: its state, the leader's view of its replicas, and headroom for garbage. */
     private static final int PARTITION_HEAP_BYTES = 2 << 10;
 
     /** An app takes as much heap as this many partitions. */
@@ -59,7 +59,7 @@ public final class StateLimits {
         return replicasPerNode(state, app.partitionCount(), app.maxReplicaCount());
     }
 
-    /** Rounded up, if the replicas are spread evenly. */
+    /** Assumes an even spread, and rounds up. */
     private static long replicasPerNode(MetaState state, int partitions, int replicas) {
         long nodes = Math.max(1, Math.max(replicas, state.nodes().size()));
         return ((long) partitions * replicas + nodes - 1) / nodes;

@@ -1,9 +1,8 @@
 /**
- * What clients and admin tools ask of the meta server, without bulk load: routing, apps, nodes, the cluster.
+ * The meta server's client and admin RPCs for routing, apps, nodes and the cluster. Start with {@link dev.sluice.meta.admin.AdminHandlers}.
  *
- * <p>Every request is a pure decision on the committed state, plus its conversion from and to the wire. Only the leader
- * answers. Errors stand in the body of the reply; every field of a reply is written, even an empty one; the host-name twins
- * of addresses never are.
+ * <p>Each request is a pure decision on the committed state, plus wire conversion. Only the leader answers. Errors are returned in the
+ * reply body. Every reply field is written, even if empty, except for the host name counterparts of address fields, which never are.
  */
 @NullMarked
 package dev.sluice.meta.admin;

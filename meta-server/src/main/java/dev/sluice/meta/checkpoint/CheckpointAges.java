@@ -8,12 +8,12 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Schedule;
 import java.util.List;
 
-/** How old the rows are that a restore would bring back. Every member of the group knows it from its state. */
+/** Computes the age of the data that a restore would bring back. It needs only the replicated state, so it works on every member. */
 public final class CheckpointAges {
     private final MetaLeader leader;
     private final Clock clock;
 
-    /** Of the apps of that group. */
+    /** Creates a view of the given server's state. */
     public CheckpointAges(MetaLeader leader, Clock clock) {
         this.leader = leader;
         this.clock = clock;
@@ -27,7 +27,7 @@ public final class CheckpointAges {
                 .toList();
     }
 
-    /** Since the newest complete one was begun; before the first, since its schedule was set. 0 if there is neither. */
+    /** Seconds since the newest complete checkpoint started or, before the first, since the schedule was set; 0 if there is neither. */
     public double seconds(int appId) {
         MetaState state = leader.state();
         AppCheckpoints checkpoints = state.checkpointsOf(appId);

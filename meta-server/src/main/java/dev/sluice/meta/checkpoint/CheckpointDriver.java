@@ -35,13 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives the app checkpoints while this server leads: passes what happens to each {@link ActiveCheckpoint}, and performs the effects.
- * Belongs to the leader's event loop.
+ * Drives the app checkpoints while this server leads: passes events to each {@link ActiveCheckpoint} and performs its effects. Confined to
+ * the leader's event loop.
  */
 public final class CheckpointDriver implements StateListener, ReportListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointDriver.class);
 
-    /** Beyond the time for which a store is asked again. */
+    /** How long a checkpoint may make no progress, in addition to its store's retry time. */
     private static final long STANDSTILL_MS = 600_000;
 
     private static final long LOOK_MS = 60_000;
@@ -53,16 +53,16 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private final CheckpointFiles files;
     private final Nodes nodes;
     private final Map<Integer, Running> running = new HashMap<>();
-    /** 0: this server does not lead. */
+    /** 0 while this server does not lead. */
     private long leadingTerm;
 
     /**
-     * @param stop ends this leader's work in the store
-     * @param hasMarker false in a cluster that an older leader may take over, which would not delete the marker
+     * @param stop cancels this leader's work in the store
+     * @param hasMarker false if a leader of an older release may take over, which would not delete the marker
      */
     private record Running(ActiveCheckpoint checkpoint, StopSignal stop, boolean hasMarker) {}
 
-    /** A driver of the checkpoints of the group that this server leads. */
+    /** Creates the driver, which is active only while this server leads. */
     public CheckpointDriver(
             MetaLeader leader, EventLoop loop, BlockStores stores, StoreExecutors storeThreads, Nodes nodes) {
         this.leader = leader;
@@ -76,7 +76,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
         return Optional.ofNullable(running.get(appId)).map(Running::checkpoint);
     }
 
-    /** What that node is to write of a partition; empty for all but one of its members. */
+    /** The upload order for a node; empty unless the node is the partition's chosen writer. */
     public Optional<SaveOrder> findOrder(Gpid gpid, HostPort node) {
         int index = gpid.partitionIndex();
         return find(gpid.appId())
@@ -93,7 +93,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                 });
     }
 
-    /** How far it is, or how it ended. */
+    /** The progress or the outcome of a run. */
     BackupItem describe(MetaState state, CheckpointRun run) {
         BackupItem item = CheckpointView.of(state, run);
         return find(run.appId())
@@ -102,7 +102,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                 .orElse(item);
     }
 
-    /** Why an operator's request for that checkpoint is refused. */
+    /** Why an operator's request for the checkpoint is rejected; empty if it is allowed. */
     Optional<String> findRefusal(CheckpointRun run, RunEvent request) {
         return find(run.appId())
                 .filter(active -> active.run().epoch() == run.epoch())
@@ -112,14 +112,14 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     @Override
     public void onLeading(long term, MetaState state) {
         leadingTerm = term;
-        // The previous leader may not have finished these.
+        // The previous leader may not have finished cleaning these up.
         state.saves().stream()
                 .filter(run -> !run.isUnderWay() && !run.isComplete())
                 .forEach(run -> files.cleanUp(run, state.clusterId(), Scope.ALL));
         look(term);
     }
 
-    /** Nothing else tells of a member or a store that stands still. */
+    /** Polls, because a stalled member or store produces no event. */
     private void look(long term) {
         if (leadingTerm == term) {
             loop.schedule(LOOK_MS, () -> look(term));
@@ -192,7 +192,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private void follow(MetaState state, Running known) {
         List<RunEffect> effects = known.checkpoint.follow(state, nodes::isLive, loop.nowMs());
         if (known.checkpoint.phase() instanceof RunPhase.Ended) {
-            // Before the effects: the directives that they send must carry no order.
+            // Remove it first, so that the directives sent by the effects carry no order.
             running.remove(known.checkpoint.run().appId(), known);
         }
         effects.forEach(effect -> perform(known, effect));
@@ -202,7 +202,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
         known.checkpoint.on(event, loop.nowMs()).forEach(effect -> perform(known, effect));
     }
 
-    /** From any thread. */
+    /** Thread-safe. */
     private void post(Running known, RunEvent event) {
         loop.execute(() -> {
             apply(known, event);

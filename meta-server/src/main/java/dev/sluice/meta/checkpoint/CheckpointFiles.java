@@ -25,7 +25,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a meta server does in the store for a checkpoint, on the threads of its app. Results are reported on those threads. */
+/** The meta server's block store operations for a checkpoint. They run, and report their results, on the app's store threads. */
 final class CheckpointFiles implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointFiles.class);
 

@@ -34,14 +34,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what clients want of checkpoints: start, query, pause, cancel. In the words of Pegasus' backups, as far as it has them. */
+/** Handles the start, query, pause and cancel requests for app checkpoints, using Pegasus' backup RPCs where they exist. */
 public final class CheckpointHandlers {
     private final MetaLeader leader;
     private final BlockStores stores;
     private final StoreExecutors storeThreads;
     private final CheckpointDriver driver;
 
-    /** @param storeThreads run what waits for a store */
+    /** Creates the handlers. {@code storeThreads} run the blocking store calls. */
     public CheckpointHandlers(
             MetaLeader leader, BlockStores stores, StoreExecutors storeThreads, CheckpointDriver driver) {
         this.leader = leader;
@@ -50,7 +50,7 @@ public final class CheckpointHandlers {
         this.driver = driver;
     }
 
-    /** Adds the handlers to a server's table. */
+    /** Registers the handlers. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.START_BACKUP_APP, this::start, error -> started(error, ""))
                 .look(AdminRpcs.QUERY_BACKUP_STATUS, this::query, error -> queried(error, ""))
@@ -74,7 +74,7 @@ public final class CheckpointHandlers {
         return new BackupChangeResponse().setErr(Wire.error(code)).setHintMessage(hint);
     }
 
-    /** The store that a request names, by section and path or by a place; looks whether it answers. Blocks. */
+    /** Resolves a request's location, given as a place or as a provider and path, and checks that the store responds. Blocks. */
     static Place place(BlockStores stores, @Nullable String place, @Nullable String provider, @Nullable String path)
             throws SourceException, BlockStoreException {
         Place found = place != null && !place.isEmpty()
@@ -135,12 +135,12 @@ public final class CheckpointHandlers {
                 new SaveStarted(request.isFull() ? save : CheckpointParents.choose(state, save)));
     }
 
-    /** Why there are no checkpoints yet, in a cluster that is being upgraded. */
+    /** The error if the cluster's format version does not support checkpoints yet. */
     static Optional<String> findOldFormat(MetaState state) {
         return findOldFormat(state, CheckpointRecord.SINCE, "checkpoints");
     }
 
-    /** The same of something that began with that version. */
+    /** The error if the cluster's format version is below {@code since}, which introduced the feature {@code what}. */
     static Optional<String> findOldFormat(MetaState state, int since, String what) {
         return state.format() >= since
                 ? Optional.empty()

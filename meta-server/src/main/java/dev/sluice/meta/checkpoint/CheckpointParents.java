@@ -13,14 +13,14 @@ import dev.sluice.wire.internal.SaveOrder;
 import java.util.Optional;
 
 /**
- * What a checkpoint may take files over from: the one before it, and the set of a load since then. Whoever writes compares each row,
- * so a wrong choice costs time only. A server that knows only the first kind takes the id of a load for a checkpoint that is gone, and
- * writes all rows.
+ * Chooses the sources whose files an incremental checkpoint may reuse: the previous checkpoint, and the file set of a later load. The
+ * writer compares every row, so a wrong choice only costs time. A server that supports only the first kind treats a load id as a missing
+ * checkpoint and writes all rows.
  */
 final class CheckpointParents {
     private CheckpointParents() {}
 
-    /** A save that begins, on top of what there is. */
+    /** Makes a new run incremental if it has a suitable parent. */
     static CheckpointRun choose(MetaState state, CheckpointRun begun) {
         CheckpointRun save = begun.onTopOf(state.checkpointsOf(begun.appId()));
         if (save.parentEpoch() != 0 || state.format() < CheckpointRecord.REMEMBERED_SINCE) {
@@ -31,7 +31,7 @@ final class CheckpointParents {
                 .orElse(save);
     }
 
-    /** Names them in the order for a partition, and says whether deleted keys are written too. */
+    /** Adds the parents to a partition's order, and sets whether tombstones are written. */
     static SaveOrder addTo(SaveOrder order, MetaState state, CheckpointRun save, int partitionIndex) {
         if (state.format() >= Tombstone.SINCE_FORMAT && allowsBehind(state, save)) {
             order.setWithTombstones(true);
@@ -59,7 +59,7 @@ final class CheckpointParents {
                 .isPresent();
     }
 
-    /** Without the full checks a set may have rows for which a restore would refuse it. */
+    /** Requires the full checks, since an unchecked set may have rows that a restore would reject. */
     private static Optional<AppLoad> findLoad(MetaState state, CheckpointRun save) {
         return state.loads()
                 .find(save.appId())
@@ -69,7 +69,7 @@ final class CheckpointParents {
                 .filter(load -> load.plan().source().provider().equals(save.provider()));
     }
 
-    /** The epoch of the checkpoint that it goes on from; 0 if that is none, or a load. */
+    /** The epoch of the parent checkpoint; 0 if there is no parent or the parent is a load. */
     static long checkpointOf(MetaState state, CheckpointRun save) {
         boolean isCheckpoint =
                 state.checkpointsOf(save.appId()).made().stream().anyMatch(made -> made.epoch() == save.parentEpoch());

@@ -9,13 +9,13 @@ import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
 import java.util.Optional;
 
-/** Whether a checkpoint of an app may begin now. */
+/** Checks whether a checkpoint of an app may start now. */
 final class CheckpointStartCheck {
     private static final String VALUE_VERSION_ENV = "value_version";
 
     private CheckpointStartCheck() {}
 
-    /** Why it may not. */
+    /** The reason for refusing; empty if the checkpoint may start. */
     static Optional<String> refusal(MetaState state, App app) {
         String valueVersion = Integer.toString(BulkLoadInfo.VALUE_VERSION);
         String appVersion = app.envs().getOrDefault(VALUE_VERSION_ENV, valueVersion);

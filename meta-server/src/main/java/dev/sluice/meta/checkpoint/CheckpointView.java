@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How far the making of a checkpoint is, and what it waits for, in the words of clients. */
+/** Converts the progress of a checkpoint, and what it is waiting for, to the client protocol. */
 final class CheckpointView {
-    /** A writer that gets no further for so long is worth a word. */
+    /** A writer without progress for this long is reported as stalled. */
     private static final long SLOW_MS = 10_000;
 
     private CheckpointView() {}
 
-    /** What is recorded of it. */
+    /** The journaled status of a run. */
     static BackupItem of(MetaState state, CheckpointRun save) {
         return new BackupItem()
                 .setBackupId(save.epoch())
@@ -41,7 +41,7 @@ final class CheckpointView {
                 .setPaused(save.isPaused());
     }
 
-    /** The same with what the writers say. */
+    /** Adds the progress that the writers report. */
     static BackupItem with(BackupItem item, ActiveCheckpoint active, long nowMs) {
         Writers writers = active.writers();
         List<BackupPartition> partitions = writers.all().stream()

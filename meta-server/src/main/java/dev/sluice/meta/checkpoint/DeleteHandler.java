@@ -16,20 +16,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Gives up a checkpoint that an operator does not want any more, unless it is needed. {@link RetentionDriver} deletes it. */
+/** Marks a checkpoint for deletion on an operator's request, unless it is still needed. {@link RetentionDriver} deletes the files. */
 public final class DeleteHandler {
     private final MetaLeader leader;
     private final RetentionDriver retention;
     private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for a store */
+    /** Creates the handler. {@code storeThreads} run the blocking store calls. */
     public DeleteHandler(MetaLeader leader, RetentionDriver retention, StoreExecutors storeThreads) {
         this.leader = leader;
         this.retention = retention;
         this.storeThreads = storeThreads;
     }
 
-    /** Adds the handler to a server's table. */
+    /** Registers the handler. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.DELETE_BACKUP, this::delete, error -> CheckpointHandlers.changed(error, ""));
     }

@@ -33,9 +33,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers which checkpoints there are: what the stores have, and not what the cluster remembers. */
+/** Lists the checkpoints that exist in the stores, rather than those that the meta state tracks. */
 public final class ListHandler {
-    /** After that time the rest is left to the next request, so that clients hear in time. */
+    /** The time budget per page, so that the client does not time out. The rest is left to the next request. */
     private static final long PAGE_MS = 2_000;
 
     private final MetaLeader leader;
@@ -44,7 +44,7 @@ public final class ListHandler {
     private final RetentionDriver retention;
     private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for a store */
+    /** Creates the handler. {@code storeThreads} run the blocking store calls. */
     public ListHandler(
             MetaLeader leader,
             Clock clock,
@@ -58,7 +58,7 @@ public final class ListHandler {
         this.storeThreads = storeThreads;
     }
 
-    /** Adds the handler to a server's table. */
+    /** Registers the handler. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.LIST_BACKUPS, this::list, error -> refused(error, ""));
     }
@@ -71,9 +71,9 @@ public final class ListHandler {
     }
 
     /**
-     * Where to look.
+     * A location to list.
      *
-     * @param appNames that are meant; none: all
+     * @param appNames the apps to include; empty for all
      */
     private record Where(Place place, Set<String> appNames) {}
 
@@ -106,7 +106,7 @@ public final class ListHandler {
                 ListHandler::refused);
     }
 
-    /** Wherever the cluster has saved the app, under the names that it had. */
+    /** All locations to which the cluster has written checkpoints of the app, with the app's names at the time. */
     private static List<Where> placesOf(MetaState state, int appId) {
         Map<Place, Set<String>> places = new LinkedHashMap<>();
         state.findSave(appId)
@@ -122,7 +122,7 @@ public final class ListHandler {
                 .toList();
     }
 
-    /** An epoch of a directory. */
+    /** One epoch in a checkpoint directory. */
     private record Candidate(long epoch, CheckpointDirectory directory, Set<String> appNames) {}
 
     private ListBackupsResponse page(MetaState state, List<Where> places, long beforeEpoch)

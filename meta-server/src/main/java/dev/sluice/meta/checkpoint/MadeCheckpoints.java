@@ -21,11 +21,11 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The files of checkpoints that the cluster remembers. Everything here blocks. */
+/** Verifies and deletes the files of the checkpoints that the meta state tracks. All methods block. */
 record MadeCheckpoints(BlockStores stores, StopSignal stop) {
     private static final Logger LOG = LoggerFactory.getLogger(MadeCheckpoints.class);
 
-    /** Reasons are kept in the meta state. */
+    /** Limited because reasons are stored in the meta state. */
     private static final int REASON_CHARS_MAX = 500;
 
     private static FileSetLocation location(Checkpoint checkpoint) {
@@ -61,14 +61,14 @@ record MadeCheckpoints(BlockStores stores, StopSignal stop) {
         return first;
     }
 
-    /** Deletes one, the description first, so that what is left of it after a crash looks like none. Fails unless nothing is left. */
+    /** Deletes the description first, so that a crash leaves nothing that looks like a checkpoint. Fails if any partition files remain. */
     void delete(Checkpoint checkpoint) throws IOException, SourceException {
         BlockStore store = stores.require(checkpoint.provider());
         FileSetLocation location = location(checkpoint);
         new UploadedSet(store, location, new Patience(store, stop)).delete();
         List<String> left = new ArrayList<>();
         for (String name : store.list(location.directory())) {
-            // A directory may stay behind, for a file that somebody was writing when it died.
+            // An empty directory may remain if a writer crashed in the middle of a file.
             if (name.matches("[0-9]+")
                     && !store.list(location.directory() + "/" + name).isEmpty()) {
                 left.add(name);

@@ -33,8 +33,8 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Pegasus' backup policies: schedules that are alike, with the name of the policy. Decides on them, and says what cannot be one.
- * A policy is there as long as an app has such a schedule.
+ * Implements and validates Pegasus' backup policies as identical schedules that carry the policy's name. A policy exists as long as an app
+ * has such a schedule.
  */
 final class Policies {
     private static final int DAY_MINUTES = 1440;
@@ -66,7 +66,7 @@ final class Policies {
         return new Decision<>(CheckpointHandlers.changed(ErrorCode.ERR_OK, ""), records);
     }
 
-    /** @param zone of the start time */
+    /** Adds a policy whose start time is interpreted in {@code zone}. */
     static Decision<BackupChangeResponse> add(
             MetaState state, long wallMs, AddBackupPolicyRequest request, Directory directory, ZoneId zone) {
         Optional<String> tooOld =
@@ -128,7 +128,7 @@ final class Policies {
         return count;
     }
 
-    /** A schedule has times of the day: an interval that leads to others on the next day has none. */
+    /** Converts an interval to times of day. The interval must divide a day, so that the times are the same every day. */
     static ScheduleTimes times(long intervalSeconds, String start, ZoneId zone) {
         long minutes = intervalSeconds / 60;
         if (intervalSeconds % 60 != 0 || minutes < 1 || DAY_MINUTES % minutes != 0) {
@@ -225,7 +225,7 @@ final class Policies {
                 .setHintMsg(hint);
     }
 
-    /** The newest of all its apps; here each app has its own. */
+    /** The newest scheduled checkpoints of a policy's apps. Each entry covers a single app. */
     private static List<BackupEntry> entries(List<AppCheckpoints> apps, int countMax) {
         return apps.stream()
                 .flatMap(app -> app.complete().stream()

@@ -10,7 +10,7 @@ import dev.sluice.wire.admin.BackupChangeResponse;
 import java.time.ZoneId;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers what clients want of Pegasus' backup policies. */
+/** Handles the RPCs for Pegasus' backup policies. */
 public final class PolicyHandlers {
     private final MetaLeader leader;
     private final BlockStores stores;
@@ -18,10 +18,10 @@ public final class PolicyHandlers {
     private final ZoneId zone;
 
     /**
-     * Handlers of a server.
+     * Creates the handlers.
      *
-     * @param storeThreads run what waits for a store
-     * @param zone of the times in policies, which name none
+     * @param storeThreads run the blocking store calls
+     * @param zone the time zone for policy times, which carry none
      */
     public PolicyHandlers(MetaLeader leader, BlockStores stores, StoreExecutors storeThreads, ZoneId zone) {
         this.leader = leader;
@@ -30,7 +30,7 @@ public final class PolicyHandlers {
         this.zone = zone;
     }
 
-    /** Adds the handlers to a server's table. */
+    /** Registers the handlers. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.ADD_BACKUP_POLICY, this::add, error -> CheckpointHandlers.changed(error, ""))
                 .read(AdminRpcs.QUERY_BACKUP_POLICY, Policies::query, error -> Policies.answer(error, ""))
@@ -40,7 +40,7 @@ public final class PolicyHandlers {
                         error -> CheckpointHandlers.changed(error, ""));
     }
 
-    /** The checkpoints of a policy lie in the directory of its name. */
+    /** A policy's checkpoints are stored in a directory named after it. */
     private CompletableFuture<BackupChangeResponse> add(AddBackupPolicyRequest request) {
         return StoreQuestion.ask(
                 StoreQuestion.threads(

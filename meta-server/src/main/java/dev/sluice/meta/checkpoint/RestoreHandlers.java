@@ -47,13 +47,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Makes an app of a checkpoint: a new one, and a load of the file set, in one entry of the journal. Until the load has succeeded
- * the app denies clients, see {@link RestoredApps}.
+ * Restores a checkpoint by creating an app and starting a load of the file set, in one journal entry. The app rejects clients until the
+ * load has succeeded, see {@link RestoredApps}.
  */
 public final class RestoreHandlers {
     private static final String APP_TYPE = "pegasus";
     private static final int REPLICAS_DEFAULT = 3;
-    /** Manifests that are read before the start is answered. */
+    /** Maximum number of manifests read before replying to a start request. */
     private static final int LOOKED_AT_MAX = 32;
 
     private final MetaLeader leader;
@@ -64,11 +64,11 @@ public final class RestoreHandlers {
     private final Function<AppLoad, List<Integer>> progress;
 
     /**
-     * Handlers of a server.
+     * Creates the handlers.
      *
-     * @param storeThreads run what waits for a store
-     * @param creation decides on new apps
-     * @param progress of a load that is under way, by partition, in percent
+     * @param storeThreads run the blocking store calls
+     * @param creation the command that creates an app
+     * @param progress a running load's progress per partition, in percent
      */
     public RestoreHandlers(
             MetaLeader leader,
@@ -86,7 +86,7 @@ public final class RestoreHandlers {
     }
 
     /**
-     * Adds the handlers to a server's table.
+     * Registers the handlers.
      *
      * @param afterRegistration the gate for requests that count live nodes
      */
@@ -109,10 +109,10 @@ public final class RestoreHandlers {
     }
 
     /**
-     * A set that is there.
+     * A file set found in the store.
      *
-     * @param info what its description says
-     * @param hasMarks deletion marks may be among its rows
+     * @param info its description
+     * @param hasMarks whether it may contain deletion marks
      */
     private record Found(LoadSource source, BulkLoadInfo info, boolean hasMarks) {}
 
@@ -139,7 +139,7 @@ public final class RestoreHandlers {
                 new CheckpointDirectory(store, place.path()).find(request.getTimeStamp(), request.getAppName());
         FileSetSource set = new FileSetSource(store, location);
         BulkLoadInfo info = set.readInfo();
-        // The id of an app that does not exist yet: only a set for any app fits.
+        // The app does not exist yet, so only a set that is not bound to an app id fits.
         info.requireFits(location.infoPath(), Integer.MAX_VALUE, info.partitionCount());
         return new Found(
                 new LoadSource(place.provider(), location.root(), location.cluster(), location.app()),
@@ -148,8 +148,8 @@ public final class RestoreHandlers {
     }
 
     /**
-     * Deletion marks are right only where no rows are below them, so they need a new generation in each replica. A load without them goes
-     * into the empty app as it is, which is quicker. Where there are many partitions that makes no difference.
+     * Deletion marks are valid only with no rows beneath them, so they need a new generation in each replica. A set without them is merged
+     * into the empty app, which is faster. With many partitions the gain is negligible, so the manifests are not read.
      */
     private static boolean mayHaveMarks(FileSetSource set, BulkLoadInfo info) throws SourceException {
         boolean found = info.partitionCount() > LOOKED_AT_MAX;
@@ -202,7 +202,7 @@ public final class RestoreHandlers {
         return new Decision<>(created.reply().setLoadId(plan.loadId()), records);
     }
 
-    /** The app may have been made for another checkpoint. */
+    /** Replaces the envs, since the app may have been created for a different checkpoint. */
     private static AppEnvsChanged envsOf(App app, BulkLoadInfo info) {
         SortedMap<String, String> envs = envs(info);
         return new AppEnvsChanged(
@@ -216,13 +216,13 @@ public final class RestoreHandlers {
     private static SortedMap<String, String> envs(BulkLoadInfo info) {
         SortedMap<String, String> envs =
                 new TreeMap<>(info.savedApp().map(SavedApp::envs).orElse(Collections.emptySortedMap()));
-        // It was asked for once, and is done.
+        // One-time compaction requests and kept epochs do not carry over to the restored app.
         envs.keySet().removeIf(env -> env.startsWith("manual_compact.once.") || env.equals(EpochEnvs.KEPT));
         envs.putAll(RestoredApps.CLOSED);
         return envs;
     }
 
-    /** @param replicaCount 0: as many as the saved app should have */
+    /** A {@code replicaCount} of 0 uses the replica count of the checkpointed app. */
     private static CreateAppRequest appOf(String name, int replicaCount, BulkLoadInfo info) {
         return new CreateAppRequest()
                 .setAppName(name)
@@ -252,7 +252,7 @@ public final class RestoreHandlers {
                 wallMs);
     }
 
-    /** In thousandths, as Pegasus says it. */
+    /** Reports progress in thousandths, as Pegasus does. */
     private QueryRestoreResponse query(MetaState state, QueryRestoreRequest request) {
         App app = state.findApp(request.getRestoreAppId())
                 .filter(App::isAvailable)

@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens apps that are being restored to clients, once their load has succeeded. Which they are is said by their envs, so that
- * every leader knows.
+ * Opens a restored app to clients once its load has succeeded. Apps being restored are marked in their envs, so that the mark survives a
+ * failover.
  */
 public final class RestoredApps implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(RestoredApps.class);
 
-    /** The envs of an app until it is open. */
+    /** The envs that an app has until it is opened. */
     static final Map<String, String> CLOSED =
             Map.of(RestoreEnvs.UNDER_WAY, "true", "replica.deny_client_request", "reconfig*all");
 
@@ -34,13 +34,13 @@ public final class RestoredApps implements StateListener {
     private final EventLoop loop;
     private boolean leading;
 
-    /** Of the group that this server leads. */
+    /** Creates the listener, which is active only while this server leads. */
     public RestoredApps(MetaLeader leader, EventLoop loop) {
         this.leader = leader;
         this.loop = loop;
     }
 
-    /** True if its restore has ended without a result: nobody has seen it, and it may be begun anew. */
+    /** True if the app's restore ended without success. No client has seen the app, so the restore may be restarted. */
     static boolean isToBeRestoredAgain(MetaState state, App app) {
         return isClosed(app)
                 && state.loads()
@@ -49,7 +49,7 @@ public final class RestoredApps implements StateListener {
                         .orElse(true);
     }
 
-    /** True until it is open to clients. */
+    /** True until the restored app is opened to clients. */
     static boolean isClosed(App app) {
         return RestoreEnvs.isUnderWay(app.envs());
     }

@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which checkpoints may go. Decides and does nothing.
+ * Decides which app checkpoints may be deleted. Free of side effects.
  *
- * <p>None goes unless the store has a newer one of the app that is whole: whoever asks here finds that out.
+ * <p>A checkpoint is deleted only if the app has a newer, intact checkpoint in the store. The caller must verify that.
  */
 final class Retention {
     private Retention() {}
 
-    /** Those that the schedule of the app has made and does not keep any more, and that nobody needs; the newest first. */
+    /** The scheduled checkpoints that are past the schedule's retention and not in use, newest first. */
     static List<Checkpoint> surplus(MetaState state, int appId, long wallMs) {
         return surplus(state, appId, wallMs, Set.of());
     }
 
-    /** @param damaged epochs that do not count towards the number kept */
+    /** The checkpoints with epochs in {@code damaged} do not count toward the number kept. */
     static List<Checkpoint> surplus(MetaState state, int appId, long wallMs, Set<Long> damaged) {
         AppCheckpoints checkpoints = state.checkpointsOf(appId);
         Schedule schedule = checkpoints.schedule();
@@ -68,7 +68,7 @@ final class Retention {
         return times;
     }
 
-    /** Who reads it now, if anybody does. */
+    /** Describes a checkpoint or load that is reading the checkpoint; empty if it is not in use. */
     static Optional<String> findUse(MetaState state, Checkpoint checkpoint) {
         Optional<String> next = state.saves().stream()
                 .filter(save -> save.isUnderWay() && save.parentEpoch() == checkpoint.epoch())
@@ -85,7 +85,7 @@ final class Retention {
                 .findFirst();
     }
 
-    /** A restore that failed may be given once more. */
+    /** A failed restore still needs its checkpoint, since it may be retried. */
     private static boolean isNeeded(MetaState state, AppLoad load) {
         App app = state.requireApp(load.plan().appId());
         return load.phase().isLoading() || (app.isAvailable() && RestoredApps.isClosed(app));

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes checkpoints that nobody needs, while this server leads. One is given up in the journal before its first file goes, so that
- * nobody begins to read it, and any leader ends what another has begun. Belongs to the leader's event loop.
+ * Deletes unneeded checkpoints while this server leads. A checkpoint is marked in the journal before its first file is deleted, so that no
+ * new reader starts and any leader can finish the deletion. Confined to the leader's event loop.
  */
 public final class RetentionDriver implements StateListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionDriver.class);
@@ -46,15 +46,15 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private final TransferThrottle throttle;
     /** Why checkpoints are corrupt, by epoch. Journaled from format 7 on; every leader verifies again before it deletes. */
     private final Map<Long, String> damage = new ConcurrentHashMap<>();
-    /** Until when an app is left alone: its store is asked, or has failed. */
+    /** Until when each app is skipped, because a store operation is running or has failed. */
     private final Map<Integer, Long> restsUntilMs = new HashMap<>();
-    /** Until when a checkpoint is left alone that could not be deleted; others are not, which may lie elsewhere. */
+    /** Until when each checkpoint is skipped after a failed deletion. The others continue, since they may be in another store. */
     private final Map<Long, Long> failingUntilMs = new HashMap<>();
 
-    /** 0: this server does not lead. */
+    /** 0 while this server does not lead. */
     private long leadingTerm;
 
-    /** @param storeThreads run what waits for a store */
+    /** Creates the driver. {@code storeThreads} run the blocking store calls. */
     public RetentionDriver(MetaLeader leader, EventLoop loop, BlockStores stores, StoreExecutors storeThreads) {
         this.leader = leader;
         this.loop = loop;
@@ -63,12 +63,12 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         this.throttle = new TransferThrottle(VERIFY_BYTES_PER_SECOND, loop);
     }
 
-    /** Why the checkpoint is corrupt, if a verification found that it is; from any thread. */
+    /** Why the checkpoint is corrupt, if a verification found that it is. Thread-safe. */
     public Optional<String> findDamage(long epoch) {
         return Optional.ofNullable(damage.get(epoch));
     }
 
-    /** How many checkpoints were found corrupt and are not deleted; from any thread. */
+    /** The number of checkpoints that were found corrupt and are not deleted yet. Thread-safe. */
     public int damagedCount() {
         return damage.size();
     }
@@ -177,9 +177,9 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     }
 
     /**
-     * Has an app's store do something; nothing else is done for that app until then, or for a while after a failure.
+     * Runs a store operation for an app. The app is skipped until it has finished, and a failure is followed by a retry delay.
      *
-     * @param epoch of the checkpoint that alone is left alone after a failure; 0: the app is
+     * @param epoch the checkpoint to which the retry delay applies; 0 to delay the whole app
      */
     private void work(int appId, long epoch, String provider, Work work) {
         restsUntilMs.put(appId, Long.MAX_VALUE);
@@ -204,7 +204,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         });
     }
 
-    /** @param wholeEpoch of a newer checkpoint that is whole; 0: there is none */
+    /** Marks the surplus checkpoints older than {@code wholeEpoch}, a verified checkpoint, for deletion. Fails if it is 0. */
     private void giveUp(int appId, long newestEpoch, long wholeEpoch) throws IOException {
         if (wholeEpoch == 0) {
             throw new IOException("no checkpoint that is newer than " + newestEpoch + " is whole");

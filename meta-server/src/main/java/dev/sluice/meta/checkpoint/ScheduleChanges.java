@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a schedule is after a request to change it, or to begin with one. */
+/** Validates a request to create or change a schedule, and computes the resulting schedule. */
 final class ScheduleChanges {
     private static final int KEEP_DEFAULT = 24;
     private static final long EVERY_SECONDS_MIN = 60;
@@ -23,13 +23,13 @@ final class ScheduleChanges {
 
     private ScheduleChanges() {}
 
-    /** Where checkpoints are to lie: a store, a path in it, and how a person calls that. */
+    /** The destination of checkpoints: a store, a path in it, and its human-readable name. */
     record Directory(String provider, String root, String place) {}
 
     /**
-     * The schedule with what the request says; it is of no policy any more. Throws {@link IllegalArgumentException} with the reason for one that cannot be.
+     * Applies the request. The result belongs to no policy. Throws {@link IllegalArgumentException} with the reason if it is invalid.
      *
-     * @param directory that the request names, if it names one
+     * @param directory the destination in the request, if any
      */
     static Schedule apply(
             Optional<Schedule> before, BackupSchedule wanted, Optional<Directory> directory, long wallMs) {

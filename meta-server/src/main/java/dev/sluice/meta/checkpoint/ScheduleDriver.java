@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins the checkpoints that schedules want, while this server leads. It looks again and again, so it need not know what one that is
- * due waits for. Belongs to the leader's event loop.
+ * Starts scheduled checkpoints while this server leads. It polls, so it need not track what a due checkpoint is waiting for. Confined to
+ * the leader's event loop.
  */
 public final class ScheduleDriver implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduleDriver.class);
@@ -25,10 +25,10 @@ public final class ScheduleDriver implements StateListener {
     private final MetaLeader leader;
     private final EventLoop loop;
     private final Set<Integer> unreadable = new HashSet<>();
-    /** 0: this server does not lead. */
+    /** 0 while this server does not lead. */
     private long leadingTerm;
 
-    /** Of the group that this server leads. */
+    /** Creates the driver, which is active only while this server leads. */
     public ScheduleDriver(MetaLeader leader, EventLoop loop) {
         this.leader = leader;
         this.loop = loop;
@@ -66,8 +66,7 @@ public final class ScheduleDriver implements StateListener {
                 begin(appId);
             }
         } catch (DateTimeException e) {
-            // The leader that took the schedule knew more time zones than this one. The other apps do not wait for
-            // that.
+            // The leader that accepted the schedule knew a time zone that this one lacks. Do not block other apps.
             if (unreadable.add(appId)) {
                 LOG.warn("app {}: its schedule cannot be followed here: {}", appId, e.getMessage());
             }
@@ -75,7 +74,7 @@ public final class ScheduleDriver implements StateListener {
     }
 
     private void begin(int appId) {
-        // Decided anew, since another one may be on its way into the journal.
+        // Decide again inside the command, since another start may be in flight.
         Command<Boolean> command = (state, wallMs) -> ScheduleRules.next(
                         state, appId, leader.clock().laterMs())
                 .map(save -> Decision.record(true, new SaveStarted(save)))

@@ -28,20 +28,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers what clients want of the schedules of checkpoints: set, change, show, remove. */
+/** Handles the requests to set, change, query and remove checkpoint schedules. */
 public final class ScheduleHandlers {
     private final MetaLeader leader;
     private final BlockStores stores;
     private final StoreExecutors storeThreads;
 
-    /** @param storeThreads run what waits for a store */
+    /** Creates the handlers. {@code storeThreads} run the blocking store calls. */
     public ScheduleHandlers(MetaLeader leader, BlockStores stores, StoreExecutors storeThreads) {
         this.leader = leader;
         this.stores = stores;
         this.storeThreads = storeThreads;
     }
 
-    /** Adds the handlers to a server's table. */
+    /** Registers the handlers. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.SET_BACKUP_SCHEDULE, this::set, error -> CheckpointHandlers.changed(error, ""))
                 .read(AdminRpcs.QUERY_BACKUP_SCHEDULES, this::query, error -> queried(error, "", List.of()))
@@ -66,7 +66,7 @@ public final class ScheduleHandlers {
                 CheckpointHandlers::changed);
     }
 
-    /** Refuses a path that no checkpoint could have. */
+    /** Rejects a path that is not a valid checkpoint root. */
     static Directory directory(BlockStores stores, Place place) throws SourceException {
         String root = FileSetLocation.parse(place.path(), "1", "app").root();
         return new Directory(

@@ -11,25 +11,25 @@ import dev.sluice.meta.state.Schedule;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Which checkpoints schedules want now. Decides and does nothing. */
+/** Decides which scheduled checkpoints are due. Free of side effects. */
 final class ScheduleRules {
     private ScheduleRules() {}
 
-    /** True if the schedule of the app wants one, whether it can begin or not. */
+    /** True if a checkpoint is due, whether or not it can start. */
     static boolean isDue(MetaState state, AppCheckpoints checkpoints, long wallMs) {
         OptionalLong dueMs = checkpoints.asOf(wallMs).dueAtMs(state.findSave(checkpoints.appId()));
-        // A clock that was ahead when the last one began must not silence the schedule until then.
+        // If a fast clock put the last start in the future, the schedule must not stall until then.
         boolean wasAhead = ClockTolerance.isInFuture(checkpoints.takenAtMs(), wallMs);
         return dueMs.isPresent() && (wasAhead || dueMs.getAsLong() <= wallMs);
     }
 
-    /** Why one that is due does not begin; empty if none is due, or it does. */
+    /** Why a due checkpoint cannot start; empty if none is due or it can start. */
     static Optional<String> waitsFor(MetaState state, AppCheckpoints checkpoints, long wallMs) {
         App app = state.requireApp(checkpoints.appId());
         return isDue(state, checkpoints, wallMs) ? CheckpointStartCheck.refusal(state, app) : Optional.empty();
     }
 
-    /** The one that is to begin now, if there is one. */
+    /** The run to start now, if any. */
     static Optional<CheckpointRun> next(MetaState state, int appId, long wallMs) {
         App app = state.findApp(appId).filter(App::isAvailable).orElse(null);
         AppCheckpoints checkpoints = state.checkpointsOf(appId);

@@ -12,14 +12,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** For handlers that ask a store first. */
+/** Runs the blocking store lookup that precedes a request's decision, off the network thread. */
 final class StoreQuestion {
-    /** For names that clients make up, and places whose store is not known yet. */
+    /** The pool for unknown store names from clients, and for places whose store is not resolved yet. */
     private static final String UNKNOWN_STORE = "unknown";
 
     private StoreQuestion() {}
 
-    /** What a store is asked; may take long. */
+    /** A blocking store call. */
     interface Question<T> {
         T ask() throws SourceException, BlockStoreException;
     }
@@ -49,7 +49,7 @@ final class StoreQuestion {
             try {
                 found = stores.find(place);
             } catch (SourceException | RuntimeException e) {
-                question.run(); // it looks for the place too, and tells its client why there is none
+                question.run(); // it resolves the place too, and reports the error to its client
                 return;
             }
             threads(stores, storeThreads, null, found.provider(), found.path(), app)
@@ -58,9 +58,9 @@ final class StoreQuestion {
     }
 
     /**
-     * Asks on these threads, and goes on with what the store says.
+     * Runs {@code question} on the given threads and passes its result to {@code then}.
      *
-     * @param refuse makes the reply if the store refuses, or does not answer
+     * @param refuse builds the error reply if the store call fails
      */
     static <T, R> CompletableFuture<R> ask(
             Executor threads,

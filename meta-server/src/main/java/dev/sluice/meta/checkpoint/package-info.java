@@ -1,6 +1,6 @@
 /**
- * Checkpoints of apps, and apps that are restored from them. The leader chooses a secondary of each partition, which writes the
- * rows; when all have, the description makes their files a file set. A restore is a new app and a load of such a set.
+ * App checkpoints, with their schedules, retention and restores. Start with {@link dev.sluice.meta.checkpoint.CheckpointDriver}. One member
+ * of each partition uploads its rows, and a description then makes the files a file set. A restore is a new app and a load of such a set.
  */
 @NullMarked
 package dev.sluice.meta.checkpoint;

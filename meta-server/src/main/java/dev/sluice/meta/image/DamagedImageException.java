@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A file is no image, or not the one that was written. */
+/** Thrown if a file is not a meta image or is corrupt. */
 public final class DamagedImageException extends IOException {
     private static final long serialVersionUID = 1L;
 

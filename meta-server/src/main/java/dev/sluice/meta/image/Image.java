@@ -3,14 +3,14 @@ package dev.sluice.meta.image;
 import java.nio.file.Path;
 
 /**
- * An image, as its first line says.
+ * The metadata of an image file, mostly from its header line.
  *
- * @param format version that the cluster wrote
- * @param term of the journal entry at that index
- * @param index of the journal: the image stands for all entries up to this one
- * @param digest of the state
- * @param lines that the state takes
- * @param bytes of the whole file
+ * @param format the cluster's format version when it was written
+ * @param term the term of the journal entry at {@code index}
+ * @param index the last journal index that the image covers
+ * @param digest the digest of the state
+ * @param lines the number of lines of state
+ * @param bytes the file size
  */
 public record Image(
         Path path, String cluster, int format, long term, long index, long digest, long lines, long bytes) {}

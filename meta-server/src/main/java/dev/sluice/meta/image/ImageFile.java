@@ -15,12 +15,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of an image: lines of JSON. The first says what it is an image of, the last has the CRC-32C of all before it, and
- * between them is the state, {@linkplain StateLines part by part}.
+ * Reads and writes the image file format, which is JSON lines: a header, the state {@linkplain StateLines part by part}, and a trailer with
+ * the CRC-32C of all preceding lines.
  */
 public final class ImageFile {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    /** Of the lines around the state. */
+    /** The version of the header and trailer format. */
     private static final int LAYOUT = 1;
 
     private ImageFile() {}
@@ -30,9 +30,9 @@ public final class ImageFile {
     private record End(String crc32c) {}
 
     /**
-     * Writes an image from the value itself: it takes no memory that grows with the state. Durable when it returns.
+     * Streams a state to an image file in constant memory. The file is durable on return.
      *
-     * @param rest called after each small piece of work
+     * @param rest called after each buffer is written, for throttling
      */
     static Image write(FileSystem files, Path path, long term, long index, MetaState state, Runnable rest)
             throws IOException {
@@ -54,19 +54,19 @@ public final class ImageFile {
         return describe(files, path);
     }
 
-    /** What the first line says; nothing behind it is read. */
+    /** Reads only the header line. */
     public static Image describe(FileSystem files, Path path) throws IOException {
         try (FileSystem.File file = files.openForRead(path)) {
             return image(path, head(path, new LineReader(file)), file.size());
         }
     }
 
-    /** Reads all lines and compares the checksum, without making a state of them. */
+    /** Verifies the checksum without building the state. */
     public static Image check(FileSystem files, Path path) throws IOException {
         return read(files, path, null);
     }
 
-    /** The state; throws {@link DamagedImageException} unless all is as it was written. */
+    /** Reads the state. Throws {@link DamagedImageException} if the file is corrupt. */
     public static MetaState read(FileSystem files, Path path) throws IOException {
         StateLines lines = new StateLines();
         Image image = read(files, path, lines);
@@ -166,7 +166,7 @@ public final class ImageFile {
         }
     }
 
-    /** Lines on their way to the file. */
+    /** A buffered, checksumming line writer. */
     private static final class Out {
         private static final long SYNC_BYTES = 1 << 20;
 
@@ -207,7 +207,7 @@ public final class ImageFile {
             file.write(buffer, position);
             position += bytes;
             buffer.clear();
-            // Little by little: all of it at once would hold up the journal on the same disk.
+            // Sync incrementally: one large fsync would stall the journal on the same disk.
             if (position - durable >= SYNC_BYTES) {
                 file.sync();
                 durable = position;

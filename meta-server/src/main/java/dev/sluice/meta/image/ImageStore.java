@@ -14,10 +14,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The images that a meta server has: the two newest. A file gets its name once it is whole and durable. Safe for use by
- * several threads.
- */
+/** The directory of a meta server's two newest images. A file gets its final name only once it is complete and durable. Thread-safe. */
 public final class ImageStore {
     private static final Logger LOG = LoggerFactory.getLogger(ImageStore.class);
     private static final String PREFIX = "image-";
@@ -28,7 +25,7 @@ public final class ImageStore {
     private final FileSystem files;
     private final Path directory;
     private final Runnable rest;
-    /** The newest first. */
+    /** Newest first. */
     private List<Image> images = List.of();
 
     private volatile Runnable onDiscarded = () -> {};
@@ -37,7 +34,7 @@ public final class ImageStore {
         this(files, directory, () -> {});
     }
 
-    /** @param rest called after each small piece of work of an image that is written, see {@link Rests} */
+    /** Creates a store that calls {@code rest} after each small step of writing an image, see {@link Rests}. */
     public ImageStore(FileSystem files, Path directory, Runnable rest) {
         this.files = files;
         this.directory = directory;
@@ -48,7 +45,7 @@ public final class ImageStore {
         return directory;
     }
 
-    /** Looks at what is there. A damaged image is named in the log, and not counted from here on. */
+    /** Scans the directory and verifies the images. A damaged image is logged and set aside. */
     public synchronized void open() throws IOException {
         makeDirectory();
         List<Image> found = new ArrayList<>();
@@ -72,7 +69,7 @@ public final class ImageStore {
         damaged.forEach((name, why) -> LOG.error("An image is set aside as {}: {}", name, instead, why));
     }
 
-    /** Sets what runs, on any thread, after {@link #verify} has discarded an image. */
+    /** Sets the listener that runs, on any thread, after {@link #verify} has discarded an image. */
     public void onDiscarded(Runnable listener) {
         onDiscarded = listener;
     }
@@ -101,14 +98,14 @@ public final class ImageStore {
         onDiscarded.run();
     }
 
-    /** What a start goes on from after damage. */
+    /** Describes what startup falls back on after finding a damaged image. */
     static String instead(List<Image> whole) {
         return whole.isEmpty()
                 ? "no other is whole, so the state is made from the first record of the journal on, if that is still there"
                 : "the state is read from " + whole.get(0).path().getFileName();
     }
 
-    /** Makes durable what somebody else has put there. */
+    /** Fsyncs images that were placed in the directory externally. */
     public synchronized void sync() throws IOException {
         for (Image image : images) {
             try (FileSystem.File file = files.open(image.path())) {
@@ -122,7 +119,7 @@ public final class ImageStore {
         }
     }
 
-    /** A new directory is durable once the one that it stands in is. */
+    /** A new directory is durable only after its parent has been synced. */
     private void makeDirectory() throws IOException {
         List<Path> missing = new ArrayList<>();
         for (Path path = directory; path != null && !files.exists(path); path = path.getParent()) {
@@ -136,7 +133,7 @@ public final class ImageStore {
         }
     }
 
-    /** The newest first. */
+    /** The images, newest first. */
     public synchronized List<Image> images() {
         return images;
     }
@@ -145,7 +142,7 @@ public final class ImageStore {
         return images().stream().findFirst();
     }
 
-    /** The state in one of them. */
+    /** Reads the state from an image. */
     public MetaState read(Image image) throws IOException {
         return ImageFile.read(files, image.path());
     }
@@ -157,7 +154,7 @@ public final class ImageStore {
         return keep(ImageFile.write(files, temporary, term, index, state, rest));
     }
 
-    /** Part of an image, for another member; empty behind its end. */
+    /** Reads a chunk of an image for another member; empty past the end of the file. */
     public ByteBuffer part(Image image, long offset, int length) throws IOException {
         ByteBuffer part = ByteBuffer.allocate(length);
         try (FileSystem.File file = files.openForRead(image.path())) {
@@ -166,7 +163,7 @@ public final class ImageStore {
         return part.flip();
     }
 
-    /** Begins a copy of another member's image. */
+    /** Starts receiving another member's image. */
     public Incoming receive(long index) throws IOException {
         Path temporary = temporary(index);
         files.delete(temporary);
@@ -177,7 +174,7 @@ public final class ImageStore {
         return directory.resolve(PREFIX + index + TEMPORARY);
     }
 
-    /** Gives a whole image its name, and lets go of those that are too many. */
+    /** Renames a complete image to its final name and deletes surplus images. */
     private synchronized Image keep(Image whole) throws IOException {
         Path path = directory.resolve(PREFIX + whole.index());
         files.rename(whole.path(), path);
@@ -198,7 +195,7 @@ public final class ImageStore {
         return named;
     }
 
-    /** A copy that is on its way. Closed before it is finished, it is gone. */
+    /** An image being received. Closing it before it is finished deletes it. */
     public final class Incoming implements AutoCloseable {
         private final Path temporary;
         private final FileSystem.File file;
@@ -210,7 +207,7 @@ public final class ImageStore {
             this.file = file;
         }
 
-        /** How much is there, and so where the next part begins. */
+        /** The bytes received so far, which is the offset of the next chunk. */
         public long bytes() {
             return bytes;
         }
@@ -221,7 +218,7 @@ public final class ImageStore {
             bytes += length;
         }
 
-        /** All is there. Throws unless it is whole, and the image of that state. */
+        /** Completes the transfer. Throws unless the image is intact and has the given index and digest. */
         public Image finish(long index, long digest) throws IOException {
             file.sync();
             Image whole = ImageFile.check(files, temporary);

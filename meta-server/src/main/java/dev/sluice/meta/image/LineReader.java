@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the lines of a file one by one, and their checksum. */
+/** Reads a file line by line and accumulates a checksum. */
 final class LineReader {
-    /** More than any line of an image has. */
+    /** Longer than any valid line of an image. */
     private static final int LINE_BYTES_MAX = 64 << 20;
 
     private final FileSystem.File file;
@@ -21,7 +21,7 @@ final class LineReader {
         this.file = file;
     }
 
-    /** The next line without its end; null at the end of the file, also if the last line has no end. */
+    /** The next line without its terminator; null at the end of the file, even if an unterminated line remains. */
     byte @Nullable [] next() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream(256);
         while (buffer.hasRemaining() || fill()) {
@@ -43,7 +43,7 @@ final class LineReader {
         return null;
     }
 
-    /** Counts a line among those of the checksum. */
+    /** Adds a line to the checksum. */
     void sum(byte[] line) {
         checksum.update(line);
         checksum.update('\n');

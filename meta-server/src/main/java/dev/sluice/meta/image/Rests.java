@@ -3,12 +3,12 @@ package dev.sluice.meta.image;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * After each piece of work a rest of several times its length: a member writes its image beside what it does for the group, and
- * nothing waits for it longer than a piece takes. For one thread at a time.
+ * Throttles image writing by sleeping for a multiple of the duration of each step, so that a member's other work is delayed by at most one
+ * step. Not thread-safe.
  */
 public final class Rests implements Runnable {
     private static final int TIMES = 3;
-    /** What took longer was no work, say a disk that hung or a machine that stood still. */
+    /** Caps the measured step, since a longer one means a stalled disk or a paused machine rather than work. */
     private static final long PIECE_NANOS_MAX = 20_000_000;
 
     private long begunNanos = System.nanoTime();

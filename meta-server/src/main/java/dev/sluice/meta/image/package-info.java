@@ -1,4 +1,4 @@
-/** Images of the meta state: files that stand for all of the journal up to an index. */
+/** Meta image files: snapshots of the meta state at a journal index. Start with {@link dev.sluice.meta.image.ImageStore}. */
 @NullMarked
 package dev.sluice.meta.image;
 

@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The remote commands about checkpoints; the leader answers them. */
+/** The remote commands for meta images. Only the leader executes them. */
 public final class ImageCommands {
     private static final long ANSWER_MS = 4_000;
 

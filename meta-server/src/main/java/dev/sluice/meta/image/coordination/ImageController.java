@@ -9,27 +9,27 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** When an image is due, who writes it, and how it ended. Knows no time, network or disk but what it is told. */
+/** Decides when an image is due, which member writes it, and how a task has ended. Does no I/O and reads no clock. */
 public final class ImageController {
-    /** A member that has replayed less than that behind the leader has caught up. */
+    /** A member at most this many entries behind the leader counts as caught up. */
     static final long LAG_MAX = 1_000;
-    /** Writing takes a few buffers; whoever has less left is about to have other worries. */
+    /** Writing needs only a few buffers, but a member with less free heap is close to running out of memory. */
     static final long FREE_HEAP_BYTES_MIN = 32 << 20;
-    /** A member that is silent for so long while it has a task has lost it. */
+    /** A task is abandoned if its member is silent for this long. */
     static final long SILENT_MS_MAX = 10_000;
-    /** If all have failed, the next one tries so long after the last. */
+    /** If all members have failed, the delay from the last failure to the next attempt. */
     static final long ALL_FAILED_PAUSE_MS = 60_000;
 
     private ImageController() {}
 
     /**
-     * After how much journal, and how long, an image is due.
+     * The journal size and the age at which an image is due.
      *
-     * @param journalBytes at least; never less than the last image has, so that images cost no more than the journal
+     * @param journalBytes the size threshold, raised to the size of the last image so that images cost no more than the journal
      */
     public record Limits(long journalBytes, long ageMs) {}
 
-    /** @param journalBytes since the last image */
+    /** {@code journalBytes} is the size of the journal since the last image. */
     static boolean isDue(MetaImages known, long journalBytes, long nowMs, Limits limits) {
         long imageBytes = known.findImage().map(MetaImages.Image::bytes).orElse(0L);
         boolean isOld = known.findImage()
@@ -40,10 +40,10 @@ public final class ImageController {
     }
 
     /**
-     * Who writes the next image: a follower that has caught up, has heap to spare and did not fail lately, the one with the
-     * most heap; the leader only where no follower can.
+     * Chooses the writer of the next image: the follower with the most free heap among those that have caught up, have enough heap and have
+     * not failed recently. The leader is chosen only if no follower qualifies.
      *
-     * @param members that answered, the leader among them
+     * @param members the members that responded, including the leader
      */
     static Optional<HostPort> choose(
             Map<HostPort, MemberStanding> members, HostPort leader, MetaImages known, long nowMs) {
@@ -81,7 +81,7 @@ public final class ImageController {
                 && nowMs - failure.atMs() < MetaImages.REMEMBERED_MS;
     }
 
-    /** How a task stands. */
+    /** The status of a task. */
     sealed interface Ruling {
         record Wait() implements Ruling {}
 
@@ -91,11 +91,11 @@ public final class ImageController {
     }
 
     /**
-     * Judges what the member that has the task says.
+     * Evaluates the reply of the member that has the task.
      *
-     * @param began where the leader's own state was when the task was given; null if it did not see that
-     * @param answer null if there was none
-     * @param silentMs for how long the member has not answered
+     * @param began the leader's own state when the task was assigned; null if it did not replay that entry
+     * @param answer null if there was no reply
+     * @param silentMs the time since the member last replied
      */
     static Ruling judge(@Nullable Began began, @Nullable MemberStanding answer, long silentMs) {
         if (began == null) {
@@ -125,6 +125,6 @@ public final class ImageController {
         return new Ruling.Made(answer.imageIndex(), answer.imageDigest(), answer.imageBytes());
     }
 
-    /** Index and digest of the state after the entry that gave the task. */
+    /** The index and digest of the state after the entry that assigned the task. */
     record Began(long index, long digest) {}
 }

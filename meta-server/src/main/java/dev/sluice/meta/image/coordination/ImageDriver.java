@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this server leads: asks the members how they stand, and has carried out what {@link ImageController} says. A task
- * that another leader gave is gone on with, for it stands in the state.
+ * Polls the members and executes the decisions of {@link ImageController} while this server leads. Tasks are part of the replicated state,
+ * so a new leader continues its predecessor's task.
  */
 public final class ImageDriver implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(ImageDriver.class);
     private static final int ANSWER_MS = 2_000;
-    /** The format version that brought the records. */
+    /** The format version that introduced the image records. */
     private static final int SINCE = 3;
 
     private final EventLoop loop;
@@ -47,20 +47,20 @@ public final class ImageDriver implements StateListener {
     private final ImageWorker own;
     private final Supplier<Limits> limits;
     private final long beatMs;
-    /** Of the leadership that a look belongs to; 0 without one. */
+    /** The current leader term, used to discard stale callbacks; 0 while not leading. */
     private long term;
-    /** When the member that has the task was heard last. */
+    /** When the member that has the task last replied. */
     private long heardMs;
-    /** An image is to be made now, whether it is due or not. */
+    /** Whether to write an image now, even if none is due. */
     private boolean wanted;
-    /** For an answer on which the next step depends. */
+    /** Whether the next step is waiting for a reply. */
     private boolean waiting;
 
     /**
-     * Made once for a server.
+     * Creates the driver of a server.
      *
-     * @param others members of the group
-     * @param beatMs looks so often what is to be done next
+     * @param others the other members of the group
+     * @param beatMs the polling interval
      */
     public ImageDriver(
             EventLoop loop,
@@ -119,7 +119,7 @@ public final class ImageDriver implements StateListener {
         }
     }
 
-    /** Looks no further until the answer is there, which then is heard on the event loop if this server leads still. */
+    /** Suspends polling until {@code answer} completes, then passes it to {@code heard} on the event loop if the term is unchanged. */
     private <T extends @Nullable Object> void await(CompletableFuture<T> answer, Consumer<T> heard) {
         waiting = true;
         long of = term;
@@ -145,7 +145,7 @@ public final class ImageDriver implements StateListener {
                 .ifPresent(member -> await(give(member), task -> LOG.info("{} writes an image", task.member())));
     }
 
-    /** Asks that member for an image of the state as it is then. */
+    /** Assigns the member a task to write an image of the state as of the task's record. */
     private CompletableFuture<Task> give(HostPort member) {
         wanted = false;
         heardMs = loop.nowMs();
@@ -198,7 +198,7 @@ public final class ImageDriver implements StateListener {
                 });
     }
 
-    /** Null if it does not answer. Completes on the event loop. */
+    /** Completes on the event loop, with null if the member does not respond. */
     private CompletableFuture<@Nullable MemberStanding> ask(HostPort member, long task) {
         CompletableFuture<@Nullable MemberStanding> heard = new CompletableFuture<>();
         if (member.equals(self)) {
@@ -215,9 +215,9 @@ public final class ImageDriver implements StateListener {
         return heard;
     }
 
-    // ---- What an operator asks for
+    // ---- Operator requests
 
-    /** Has an image made now, by that member or whoever suits. From any thread. */
+    /** Requests an image now from {@code member}, or from any suitable member if null. Completes with an error or "". Thread-safe. */
     CompletableFuture<String> checkpoint(@Nullable HostPort member) {
         CompletableFuture<String> said = new CompletableFuture<>();
         loop.execute(() -> {
@@ -242,7 +242,7 @@ public final class ImageDriver implements StateListener {
         return said;
     }
 
-    /** How all members stand now; those that do not answer are missing. From any thread. */
+    /** The current status of all members that respond. Thread-safe. */
     CompletableFuture<Map<HostPort, MemberStanding>> standings() {
         CompletableFuture<Map<HostPort, MemberStanding>> all = new CompletableFuture<>();
         loop.execute(() -> {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings the newest image here from the member that wrote it, or another one that has it, and does not give up. */
+/** Downloads the newest image from its writer, or from any other member that has it, retrying indefinitely. */
 public final class ImageFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(ImageFetcher.class);
     private static final int PART_BYTES = 1 << 20;
@@ -47,9 +47,9 @@ public final class ImageFetcher {
     private long pauseMs;
 
     /**
-     * @param others members of the group
-     * @param disk runs what waits for the disk
-     * @param firstPauseMs before a fetch: while the journal is replayed at a start, only the last image that it names matters
+     * Creates the fetcher. {@code others} are the other members of the group.
+     * @param disk runs blocking disk I/O
+     * @param firstPauseMs the delay before a fetch, since only the last image named in the journal matters during the startup replay
      */
     public ImageFetcher(
             EventLoop loop,
@@ -69,7 +69,7 @@ public final class ImageFetcher {
         this.pauseMs = firstPauseMs;
     }
 
-    /** There is a newer image; {@code then} runs on the event loop once it is here. */
+    /** Schedules a fetch of the newest image. {@code then} runs on the event loop once the image is stored locally. */
     void fetchLater(Runnable then) {
         if (planned) {
             return;
@@ -94,7 +94,7 @@ public final class ImageFetcher {
                 .isPresent();
     }
 
-    /** One after the other is asked for all of the image. */
+    /** One fetch attempt, which tries each source in turn for the whole image. */
     private final class Run {
         private final MetaImages.Image wanted;
         private final Deque<HostPort> sources;
@@ -107,7 +107,7 @@ public final class ImageFetcher {
             this.then = then;
         }
 
-        /** Off the event loop or on it; never both at a time. */
+        /** Called on or off the event loop, but never concurrently. */
         void next(String lastFailure) {
             HostPort source = sources.poll();
             if (source == null) {
@@ -173,7 +173,7 @@ public final class ImageFetcher {
             next(String.valueOf(failure.getMessage()));
         }
 
-        /** Looks again in any case: there may be a newer image by now. */
+        /** Always checks again, since a newer image may exist by now. */
         private void ended(String failure) {
             planned = false;
             pauseMs = failure.isEmpty() ? backoff.firstMs() : backoff.nextMs(pauseMs);

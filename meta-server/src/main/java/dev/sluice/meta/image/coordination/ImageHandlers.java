@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a member answers to the others of its group about checkpoints. */
+/** Handles the image RPCs between members: status queries and downloads. */
 public final class ImageHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(ImageHandlers.class);
     private static final int PART_BYTES_MAX = 4 << 20;
@@ -28,9 +28,9 @@ public final class ImageHandlers {
     private ImageHandlers() {}
 
     /**
-     * Adds the handlers.
+     * Registers the handlers.
      *
-     * @param disk runs what waits for the disk
+     * @param disk runs blocking disk I/O
      */
     public static void register(
             RpcHandlers handlers, EventLoop loop, ImageWorker worker, ImageStore images, Executor disk) {
@@ -78,7 +78,7 @@ public final class ImageHandlers {
         return standing.failure().isEmpty() ? reply : reply.setFailure(standing.failure());
     }
 
-    /** Null if it is no answer. */
+    /** Null for an error reply. */
     static @Nullable MemberStanding standing(MetaCheckpointReply reply) {
         if (Wire.error(reply.getErr()) != ErrorCode.ERR_OK) {
             return null;

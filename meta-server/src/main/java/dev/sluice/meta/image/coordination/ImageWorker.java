@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On every member: writes an image when it is this member's turn, fetches those of others, and lets go of the journal before.
- * All of it on the event loop, but for the files.
+ * Runs on every member: writes an image when assigned, fetches the images of others, and releases the journal that they cover. Confined to
+ * the event loop, except for file I/O.
  *
- * <p>The record that gives a task fixes the state to be written, on every member, without a message: a reference to it is kept.
+ * <p>Replaying a task's record fixes the state to be written on every member without any message: each keeps a reference to it.
  */
 public final class ImageWorker implements StateListener {
     private static final Logger LOG = LoggerFactory.getLogger(ImageWorker.class);
@@ -42,7 +42,7 @@ public final class ImageWorker implements StateListener {
     private long imageAtBytes;
     private String fault = "";
 
-    /** The task under way, and how far this member is with it. */
+    /** The task in progress and this member's progress on it. */
     private static final class Task {
         final long id;
         final JournalPosition began;
@@ -60,7 +60,7 @@ public final class ImageWorker implements StateListener {
         }
     }
 
-    /** @param disk runs what waits for the disk */
+    /** Creates the worker. {@code disk} runs blocking disk I/O. */
     public ImageWorker(
             EventLoop loop,
             MetaLeader leader,
@@ -119,7 +119,7 @@ public final class ImageWorker implements StateListener {
         }
     }
 
-    /** Two images are kept, so that the older one and the journal behind it can stand in for the newer. */
+    /** Keeps the journal from the older image on, so that the two together can replace a damaged newer image. */
     private void releaseJournal() {
         List<Image> kept = images.images();
         if (kept.size() > 1) {
@@ -127,12 +127,12 @@ public final class ImageWorker implements StateListener {
         }
     }
 
-    /** Journal since the last image, as far as this member has replayed it since its start; on the event loop. */
+    /** The journal bytes since the last image that this member has replayed since startup. Must be called on the event loop. */
     long journalBytes() {
         return leader.applied().bytes() - imageAtBytes;
     }
 
-    /** Where that task began; empty if this member did not see it. */
+    /** The index and digest at which the task was assigned; empty if this member did not replay that. */
     Optional<Began> findBegan(long taskId) {
         Task known = task;
         return known == null || known.id != taskId
@@ -140,7 +140,7 @@ public final class ImageWorker implements StateListener {
                 : Optional.of(new Began(known.began.index(), known.state.digest()));
     }
 
-    /** How this member stands. If the task is its own, it gets on with it; on the event loop. */
+    /** Returns this member's status, and starts writing the image if the task is its own. Must be called on the event loop. */
     MemberStanding standing(long taskId) {
         Task known = task;
         long applied = leader.applied().index();

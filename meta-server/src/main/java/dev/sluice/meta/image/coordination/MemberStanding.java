@@ -1,12 +1,12 @@
 package dev.sluice.meta.image.coordination;
 
 /**
- * What a member says of itself and of its task.
+ * A member's report on its own status and its image task.
  *
- * @param appliedIndex up to which it has replayed the journal
- * @param knowsTask false if it has no memory of the task: it started again since, or has not come to it
- * @param failure why there will be no image, or why this member is no help; empty if nothing is wrong
- * @param imageIndex of the image that it was asked for; 0 until it is there
+ * @param appliedIndex the last journal index that it has replayed
+ * @param knowsTask false if it has restarted since the task was assigned, or has not replayed the task yet
+ * @param failure why the task failed or the member cannot write images; empty if there is no problem
+ * @param imageIndex the index of the requested image; 0 until it is written
  */
 record MemberStanding(
         long appliedIndex,

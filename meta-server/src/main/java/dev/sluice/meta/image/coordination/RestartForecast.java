@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** How much a restart would have to read, and about how long that takes. From any thread. */
+/** Estimates how much a restart would have to read, and how long that would take. Thread-safe. */
 public final class RestartForecast implements StateListener {
-    /** A rough guess, as is the next one: a slow machine takes longer. */
+    /** Both rates are rough estimates. A slow machine takes longer. */
     private static final long JOURNAL_BYTES_PER_MS = 10_000;
 
     private static final long IMAGE_BYTES_PER_MS = 50_000;
@@ -23,7 +23,7 @@ public final class RestartForecast implements StateListener {
     private final MetaLeader leader;
     private final ImageWorker worker;
     private final EventLoop loop;
-    /** All that ever failed while this server runs; belongs to the event loop. */
+    /** All members seen failing since this server started. Confined to the event loop. */
     private final Set<HostPort> seenFailing = new HashSet<>();
 
     private volatile Consumer<HostPort> onFirstFailure = member -> {};
@@ -45,18 +45,18 @@ public final class RestartForecast implements StateListener {
         }
     }
 
-    /** Hears of each member once, on the event loop, when it has failed to write an image. */
+    /** Sets the listener that is called on the event loop the first time that each member fails to write an image. */
     public void onFirstFailure(Consumer<HostPort> hears) {
         onFirstFailure = hears;
     }
 
-    /** When that member failed last to write an image, in seconds since 1970; 0 if it did not lately. */
+    /** The Unix time of the member's last failure to write an image; 0 if it has not failed recently. */
     public double failedAtSeconds(HostPort member) {
         MetaImages.Failure last = leader.state().checkpoints().failures().get(member);
         return last == null ? 0 : last.atMs() / 1000.0;
     }
 
-    /** Journal since the last image. */
+    /** The size of the journal since the last image. */
     public long journalBytes() {
         return journalBytes;
     }
@@ -72,7 +72,7 @@ public final class RestartForecast implements StateListener {
                 .orElse(0.0);
     }
 
-    /** Members that failed to write an image lately. */
+    /** The number of members that recently failed to write an image. */
     public int failedMembers() {
         return leader.state().checkpoints().failures().size();
     }
