@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journal of one member whose leadership a test gives and takes.
+ * A single-member journal whose leadership is controlled by the test.
  *
- * <p>Entries are committed as tasks of the event loop. A test may hold commits back, and take the leadership away while
- * entries are in flight; it says which of them are committed all the same. The log outlives {@link #close}: a journal made
- * {@link #reopened} starts from it. All calls are made on the thread that turns the event loop.
+ * <p>Entries are committed by tasks on the event loop. A test may hold back commits, or revoke leadership while entries are in flight and
+ * choose how many of them are still committed. The log survives {@link #close}, and a {@link #reopened} journal starts from it. All calls
+ * must be made on the thread that runs the event loop.
  */
 public final class InMemoryJournal implements Journal {
     private final EventLoop loop;
@@ -41,7 +41,7 @@ public final class InMemoryJournal implements Journal {
         return new InMemoryJournal(loop, new Log());
     }
 
-    /** A new run on what this one has committed. This one must be closed. */
+    /** Simulates a restart: a new journal on the same committed log. This journal must be closed first. */
     public InMemoryJournal reopened() {
         return new InMemoryJournal(loop, log);
     }
@@ -64,7 +64,7 @@ public final class InMemoryJournal implements Journal {
         });
     }
 
-    /** Takes the leadership away. The first entries in flight, that many, are committed all the same, a little later. */
+    /** Revokes leadership. The first {@code stillCommitted} entries in flight are committed anyway, slightly later. */
     public void loseLeadership(int stillCommitted) {
         leading = false;
         List<InFlight> lost = List.copyOf(inFlight);
@@ -79,23 +79,23 @@ public final class InMemoryJournal implements Journal {
         loop.execute(this::deliver);
     }
 
-    /** From here on what is proposed stays in flight. */
+    /** Keeps subsequent proposals in flight. */
     public void holdCommits() {
         holding = true;
     }
 
-    /** Commits what is in flight, and what is proposed from here on. */
+    /** Commits the entries in flight and stops holding new ones. */
     public void releaseCommits() {
         holding = false;
         loop.execute(this::commitInFlight);
     }
 
-    /** As if this member could not reach the majority. */
+    /** Pass false to simulate losing contact with the quorum. */
     public void setLeaseValid(boolean valid) {
         leaseValid = valid;
     }
 
-    /** What a follower says of the leader. */
+    /** Sets the leader address that this member reports. */
     public void setLeader(@Nullable HostPort address) {
         leader = address;
     }
@@ -122,13 +122,13 @@ public final class InMemoryJournal implements Journal {
         return leading && leaseValid;
     }
 
-    /** Nothing is forgotten: a journal may keep more than it has to. */
+    /** Only records the index, since a journal may keep more than it has to. */
     @Override
     public void release(long index) {
         released = Math.max(released, index);
     }
 
-    /** Up to which index this member would do without the log. */
+    /** The highest index released so far. */
     public long released() {
         return released;
     }

@@ -26,18 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The journal of a group of members in virtual time: what Raft promises, and no more.
+ * Simulates the journal of a group in virtual time, with exactly the guarantees of Raft and no more.
  *
- * <p>A leader that cannot reach the majority loses its lease and, later, its leadership. Another may be elected right after
- * the majority followed it, so that its lease goes on for its whole length. What was in flight then is committed all the same,
- * or not, as chance will have it. The old leader hears of its fate when it runs again, and not at once. A follower that cannot
- * reach the leader falls behind; if the leader has let go of what comes next, it gets the leader's newest image.
+ * <p>A leader that cannot reach a quorum loses its lease and later its leadership. A new leader may be elected right after the old one's
+ * last renewal, so the old lease can overlap for its full duration. Entries in flight at that point are committed or dropped at random. The
+ * old leader learns that it was deposed only after a delay, once it runs again. A follower that cannot reach the leader falls behind, and
+ * gets the leader's newest image if the entries that it needs were purged.
  */
 public final class InMemoryJournalGroup {
     private static final Logger LOG = LoggerFactory.getLogger(InMemoryJournalGroup.class);
     private static final long TICK_MS = 50;
     private static final int PART_BYTES = 1 << 16;
-    /** A leader that is cut off finds out by itself, after so many times as long as an election takes at most. */
+    /** A partitioned leader steps down by itself within this many election timeouts. */
     private static final int ELECTIONS_UNTIL_ALONE = 8;
 
     private final EventLoop time;
@@ -46,9 +46,9 @@ public final class InMemoryJournalGroup {
     private final Reach reach;
     private final List<HostPort> addresses;
     private final Member[] members;
-    /** Who counts for a majority; the others only follow. */
+    /** The members that count toward a quorum. The others only replicate. */
     private final boolean[] voters;
-    /** Up to which index each member has forgotten the log. */
+    /** The index up to which each member has purged its log. */
     private final long[] released;
 
     private final List<Entry> committed = new ArrayList<>();
@@ -61,11 +61,11 @@ public final class InMemoryJournalGroup {
     private boolean leaseIsChecked = true;
 
     /**
-     * How the group chooses its leader.
+     * The lease and election timing.
      *
-     * @param leaseMs how long a leader may count on being the only one after it reached the majority, by its own clock
-     * @param electionMs after so long without a leader that reaches the majority another is elected; longer than the lease
-     *     by more than clocks drift
+     * @param leaseMs the duration of the leader's lease after it reaches a quorum, by its own clock
+     * @param electionMs how long a leader may fail to reach a quorum before another is elected; must exceed the lease by more than the
+     *     clock drift
      */
     public record Options(long leaseMs, long electionMs) {
         public Options {
@@ -76,7 +76,7 @@ public final class InMemoryJournalGroup {
         }
     }
 
-    /** Which members run, and reach each other both ways. */
+    /** Tells which members are running and which pairs are connected in both directions. */
     public interface Reach {
         boolean isRunning(int member);
 
@@ -102,24 +102,24 @@ public final class InMemoryJournalGroup {
     }
 
     /**
-     * A new run of a member.
+     * Starts or restarts a member.
      *
-     * @param host runs what the listener hears, unless the member's process is dead; holds it back while that is paused
-     * @param clock of the member
-     * @param images on the member's disk
+     * @param host runs the listener's callbacks; drops them if the member's process is dead and delays them while it is paused
+     * @param clock the member's clock
+     * @param images the images on the member's disk
      */
     public Journal join(int index, Executor host, Clock clock, ImageStore images) {
         Member member = new Member(index, host, clock, images);
         members[index] = member;
         if (leader == index) {
-            // The run that led is gone, and hears of nothing any more.
+            // The previous leader's process is gone and gets no more callbacks.
             keepSomeInFlight();
             leader = -1;
         }
         return member;
     }
 
-    /** Takes the leadership from whoever has it, as if it were handed over in the middle of what it does. */
+    /** Forces an election, as if leadership were transferred in the middle of the leader's work. */
     public void depose() {
         if (leader >= 0) {
             elect();
@@ -127,8 +127,8 @@ public final class InMemoryJournalGroup {
     }
 
     /**
-     * Takes a member out that has lost its disk, and in again once a new run of it has caught up. Nothing happens, and the
-     * answer is false, if it leads, or the others cannot decide that without it.
+     * Removes a member that has lost its disk from the voters, and readmits it once it has restarted and caught up. Does nothing and
+     * returns false if the member leads or the others have no quorum without it.
      */
     public boolean renew(int index) {
         if (leader < 0 || leader == index || !voters[index] || !reach.isRunning(leader) || !reachesMajority(leader)) {
@@ -143,7 +143,7 @@ public final class InMemoryJournalGroup {
         return true;
     }
 
-    /** Breaks the group on purpose: whoever believes to lead says that it holds the lease. */
+    /** Injects a bug: every member that believes that it leads claims a valid lease. */
     public void believeEveryLeader() {
         leaseIsChecked = false;
     }
@@ -153,12 +153,12 @@ public final class InMemoryJournalGroup {
         return leader < 0 ? OptionalInt.empty() : OptionalInt.of(leader);
     }
 
-    /** How often a leader was elected so far. */
+    /** The number of elections so far. */
     public long elections() {
         return elections;
     }
 
-    /** How often a member got an image because the leader had let go of the log. */
+    /** The number of images sent because the leader had purged its log. */
     public long imagesSent() {
         return imagesSent;
     }
@@ -218,7 +218,7 @@ public final class InMemoryJournalGroup {
         }
         if (leader >= 0) {
             if (reach.isRunning(leader) && chance.nextBoolean()) {
-                // The link was back for a moment: members followed it once more, and then voted.
+                // The link recovered briefly: the members renewed the old lease just before voting.
                 members[leader].renewLease();
             }
             loseLeadership(members[leader]);
@@ -233,7 +233,7 @@ public final class InMemoryJournalGroup {
         elected.lead(term);
     }
 
-    /** Some of what was in flight, from the first on, is committed all the same. */
+    /** Deposes a leader. A random prefix of the entries in flight is still committed. */
     private void loseLeadership(Member old) {
         List<InFlight> lost = keepSomeInFlight();
         boolean hears = reachesMajority(old.index);
@@ -269,7 +269,7 @@ public final class InMemoryJournalGroup {
         }
     }
 
-    /** One run of one member. */
+    /** One process lifetime of a member. */
     private final class Member implements Journal {
         private final int index;
         private final Executor host;
@@ -281,7 +281,7 @@ public final class InMemoryJournalGroup {
         private boolean fetching;
         private long leadsIn;
         private long leaseEndMs = Long.MIN_VALUE;
-        /** It leads no more, and has not heard of it yet. */
+        /** The pending notification of a member that was deposed and does not know it yet. */
         private @Nullable Runnable lost;
 
         private Member(int index, Executor host, Clock clock, ImageStore images) {
@@ -321,7 +321,7 @@ public final class InMemoryJournalGroup {
             }
         }
 
-        /** The leader has let go of entries that come next here. */
+        /** Copies the leader's image, because the leader has purged the entries that this member needs. */
         private void fetchImage(Member from) {
             fetching = true;
             host.execute(() -> {

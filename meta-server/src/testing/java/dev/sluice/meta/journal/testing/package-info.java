@@ -1,4 +1,4 @@
-/** The journal without disk and network, as unkind as the real one. */
+/** In-memory journals with the failure modes of the real one. Start with {@link dev.sluice.meta.journal.testing.InMemoryJournal}. */
 @NullMarked
 package dev.sluice.meta.journal.testing;
 
