@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A whole meta server over sockets, with replica servers that only register and listen. */
+/** Tests a complete meta server over sockets, with fake replica servers that only register and listen. */
 class MetaServerTest {
     @TempDir
     private Path directory;
@@ -176,7 +176,7 @@ class MetaServerTest {
                 call(AdminRpcs.CREATE_APP, new CreateAppRequest(name, options)).getErr());
     }
 
-    /** Status and body. */
+    /** Returns the HTTP status and body. */
     private String compact(String body) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("http://" + server.address() + "/meta/app/start_compaction"))
@@ -198,7 +198,7 @@ class MetaServerTest {
                 .join();
     }
 
-    /** Registers, beats and remembers what it was told. */
+    /** Registers, sends heartbeats and records its directives. */
     private final class FakeNode implements RpcStream.Listener<NodeStreamDown> {
         final Map<Gpid, PartitionDirective> directives = new ConcurrentSkipListMap<>();
         final List<String> listings = new CopyOnWriteArrayList<>();
@@ -232,7 +232,7 @@ class MetaServerTest {
                     .setCompactedFor(trigger)));
         }
 
-        /** Who creates an app is answered once its primaries serve. */
+        /** Needed because an app creation is answered only once the app's primaries serve. */
         private void reportThatItServes(List<PartitionDirective> told) {
             report(told.stream()
                     .filter(directive -> Wire.address(self).equals(directive.getPrimary()))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group of three of which one went on alone, and the others come back with the data that they had. */
+/** One member of a group of three founds a new group, and the other two return with their old data. */
 class ReplacedGroupTest {
     private static final int RAFT_PORT_OFFSET = 1_000;
 
@@ -38,7 +38,7 @@ class ReplacedGroupTest {
                     ports.add(clients.getLocalPort());
                 }
             } catch (IOException | IllegalArgumentException e) {
-                // Somebody else has the second one.
+                // The Raft port is in use; try another pair.
                 assertThat(e).isNotNull();
             }
         }
@@ -66,7 +66,7 @@ class ReplacedGroupTest {
         for (MetaServer old : List.of(start(1), start(2))) {
             awaitEnd(old);
         }
-        // They know it without asking now.
+        // After a restart they know it without asking.
         alone.close();
         awaitEnd(start(1));
     }

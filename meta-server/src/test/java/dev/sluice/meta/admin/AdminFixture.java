@@ -33,7 +33,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 
-/** A meta server of one without network: requests go straight to the handlers. */
+/** A single meta server without a network: requests go straight to the handlers. */
 final class AdminFixture {
     static final HostPort SELF = new HostPort("127.0.0.1", 34601);
     static final HostPort OTHER_META = new HostPort("127.0.0.1", 34602);
@@ -71,7 +71,7 @@ final class AdminFixture {
         return handlers;
     }
 
-    /** Leads, and the cluster has its name. */
+    /** A fixture that leads and has a cluster id. */
     static AdminFixture leading() {
         AdminFixture fixture = new AdminFixture();
         fixture.leader.start();
@@ -114,7 +114,7 @@ final class AdminFixture {
 
     static <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
             RpcHandlers handlers, Rpc<Q, R> rpc, Q request) {
-        // The table has the handler of an rpc under its task code.
+        // The table stores each handler under its RPC's task code.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The handlers behind a real server: what they reply can be written, and read by a client. */
+/** Runs the handlers behind a real server, to check that their replies can be serialized and read by a client. */
 @Timeout(30)
 class AdminOverSocketsTest {
     private final ThreadEventLoop loop = new ThreadEventLoop("meta");

@@ -11,15 +11,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Somebody who sets an env and is told that all is well believes that it does something: if not, the guide says so. */
+/** A user whose env is accepted expects it to have an effect, so the guide must list the envs that have none. */
 class AppEnvsTest {
     private static final Path GUIDE = Path.of("../docs/pegasus.md");
 
     private static final String GUIDE_CHAPTER = "### Envs that change nothing\n";
-    /** Of whom envs are for. The meta server only checks most of them, and needs what one means here and there. */
+    /** The main consumer of envs. The meta server only validates most of them. */
     private static final Path REPLICA_SERVER = Path.of("../replica-server/src/main/java");
 
-    /** Of who gives epochs. */
+    /** The code that reads the epoch envs. */
     private static final Path EPOCHS = Path.of("src/main/java/dev/sluice/meta/epoch");
 
     private static final Path ACCESS =
@@ -50,7 +50,7 @@ class AppEnvsTest {
         return name.endsWith(ALL) ? env.startsWith(name.substring(0, name.length() - ALL.length())) : env.equals(name);
     }
 
-    /** Names in code font of the list in the guide's chapter on them. */
+    /** The names in code font in the guide's list of envs without effect. */
     private static List<String> namesWithoutEffect() throws IOException {
         String guide = Files.readString(GUIDE);
         int begin = guide.indexOf(GUIDE_CHAPTER);

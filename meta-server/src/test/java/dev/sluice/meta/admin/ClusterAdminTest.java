@@ -226,7 +226,7 @@ class ClusterAdminTest {
         assertThat(reply.join().getHintMessage()).contains("this change takes 40000", "at most 3144728 are possible");
     }
 
-    /** Some clients give up on the refusal of a primary that does not serve yet; without a primary all ask again. */
+    /** Some clients give up when a primary that is not serving yet rejects them, but all retry if there is no primary. */
     @Test
     void aPrimaryIsNamedOnceItServes() {
         int appId = meta.create("orders");
@@ -259,7 +259,7 @@ class ClusterAdminTest {
         assertThat(recalled.join().getErr().name()).isEqualTo("ERR_OK");
     }
 
-    /** As the Go client does after a second without an answer. */
+    /** The Go client retries like this after a second without a reply. */
     @Test
     void whoAsksAgainBeforeTheAnswerHearsTheSame() {
         CompletableFuture<@Nullable Void> served = new CompletableFuture<>();

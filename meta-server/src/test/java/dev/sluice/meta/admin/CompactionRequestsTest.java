@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Manual compaction as clients ask for it: the app orders has 4 partitions, of which each should have 3 replicas. */
+/** Manual compaction requests. The app "orders" has 4 partitions with a replica count of 3. */
 class CompactionRequestsTest {
     private static final String TRIGGER = "manual_compact.once.trigger_time";
     private static final String LIMIT = "manual_compact.max_concurrent_running_count";
@@ -244,7 +244,7 @@ class CompactionRequestsTest {
         return reply.getProgress();
     }
 
-    /** Also what the protocol would refuse to set, as an app may be created with it. */
+    /** Bypasses validation, since an app may be created with an invalid value. */
     private void set(String name, String value) {
         meta.record(new AppEnvsChanged(appId, new TreeMap<>(Map.of(name, value)), List.of()));
     }

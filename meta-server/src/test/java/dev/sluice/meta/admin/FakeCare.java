@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes as a test describes them, and moves that nobody carries out. */
+/** Node status set by the test, and moves that are never executed. */
 final class FakeCare implements PartitionCare {
     final Map<Gpid, Move> moves = new TreeMap<>();
     /** Partitions whose primary does not serve yet. */

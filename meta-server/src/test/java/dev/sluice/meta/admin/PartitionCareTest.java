@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Proposals, diagnosis and recovery, as clients ask for them; partition 1.0 has primary n1 and secondaries n2, n3. */
+/** Proposal, diagnosis and recovery requests. Partition 1.0 has primary n1 and secondaries n2 and n3. */
 class PartitionCareTest {
     private static final Gpid P = new Gpid(1, 0);
 
@@ -57,12 +57,12 @@ class PartitionCareTest {
         "DOWNGRADE_TO_SECONDARY 1 UPGRADE_TO_PRIMARY 2, primary 2",
         "ADD_SECONDARY_FOR_LB 5 DOWNGRADE_TO_SECONDARY 1 UPGRADE_TO_PRIMARY 5 REMOVE 1, add 5 primary 5 remove 1",
         "ADD_SECONDARY_FOR_LB 5 DOWNGRADE_TO_INACTIVE 2, add 5 remove 2",
-        // single ones
+        // single actions
         "UPGRADE_TO_PRIMARY 3, primary 3",
         "ADD_SECONDARY 6, add 6",
         "DOWNGRADE_TO_INACTIVE 3, remove 3",
         "REMOVE 2, remove 2",
-        // what does not fit
+        // invalid proposals
         "UPGRADE_TO_PRIMARY 1, refused",
         "UPGRADE_TO_PRIMARY 5, refused",
         "ADD_SECONDARY 2, refused",

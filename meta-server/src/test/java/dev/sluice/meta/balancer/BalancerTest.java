@@ -22,7 +22,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** From any placement the balancer gets to an even one in few moves, and then is silent. */
+/** The balancer converges from any placement to an even one in a few moves, and then plans nothing more. */
 class BalancerTest {
     private final Balancer balancer = new Balancer();
     private boolean inTurn;
@@ -159,7 +159,7 @@ class BalancerTest {
         return counts.getMax() - counts.getMin();
     }
 
-    /** Apps whose partitions lie anywhere, mostly on the first nodes. */
+    /** Apps with random placement, skewed toward the first nodes. */
     private static ModelCluster placed(int nodes, int apps, Random random) {
         ModelCluster cluster = new ModelCluster(nodes);
         for (int app = 1; app <= apps; app++) {

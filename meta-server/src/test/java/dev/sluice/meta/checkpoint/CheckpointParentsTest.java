@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** S1.5: what those who write a checkpoint are told to take files over from. */
+/** S1.5: which parents the writers of an incremental checkpoint are told to reuse files from. */
 final class CheckpointParentsTest {
     private static final int USERS = 1;
     private static final LoadedSet LOADED = new LoadedSet("/sets", "c", "users", "digest");

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An app with a checkpoint every hour, of which one is kept, on a leader that changes. */
+/** An app with an hourly checkpoint schedule that keeps one checkpoint, across leader changes. */
 final class CheckpointsByThemselvesTest {
     private static final long HOUR = 3_600_000;
 
@@ -85,7 +85,7 @@ final class CheckpointsByThemselvesTest {
         }
     }
 
-    /** Ends the one that is being written; whole in the store, or only in the journal. */
+    /** Completes the running checkpoint: in the store too if {@code isWhole}, otherwise only in the journal. */
     private long complete(boolean isWhole) throws Exception {
         CheckpointRun save = last();
         assertThat(save.isUnderWay()).isTrue();
@@ -113,7 +113,7 @@ final class CheckpointsByThemselvesTest {
         assertThat(last().isUnderWay()).isTrue();
     }
 
-    /** Names that no directory can have, and zones that only a newer Java knows. */
+    /** Covers app names that are invalid as directories, and time zones that only a newer Java knows. */
     @Test
     void anAppThatCannotBeSavedHoldsUpNoOther() throws Exception {
         time.advance(2_000);

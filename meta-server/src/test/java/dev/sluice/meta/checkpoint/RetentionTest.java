@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Checkpoints 1 to 5, begun at as many seconds; the third was made by hand, and the last one failed. */
+/** Checkpoints 1 to 5, started at seconds 1 to 5. The third is manual, and the last one failed. */
 final class RetentionTest {
     private static final int USERS = 1;
     private static final int COPY = 2;
@@ -108,7 +108,7 @@ final class RetentionTest {
         assertThat(state.isGivenUp(new LoadSource("local", "/b", "2", "users"))).isFalse();
     }
 
-    /** Members of an older release remember none: all begin with the same record. */
+    /** Members of an older release track no checkpoints, so all members start tracking at the same record. */
     @Test
     void theLastCheckpointFromBeforeAnUpgradeIsRemembered() {
         MetaState upgraded = MetaState.EMPTY.replay(List.of(

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** When the schedule of an app begins a checkpoint. The clock moves minute by minute, and each that is due runs for ten minutes. */
+/** When a schedule starts checkpoints. The clock advances by the minute, and each checkpoint runs for ten minutes. */
 final class ScheduleRulesTest {
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
     private static final Directory DIRECTORY = new Directory("local", "/backups", "/mnt/backups");
@@ -57,7 +57,7 @@ final class ScheduleRulesTest {
         return new BackupSchedule().setAt(List.of(times)).setZone("Europe/Berlin");
     }
 
-    /** Lets time pass, and tells when checkpoints have begun. */
+    /** Advances the clock and returns the start times of the checkpoints. */
     private List<String> runUntil(String end, String failure) {
         List<String> begun = new ArrayList<>();
         for (; nowMs < at(end); nowMs += MINUTE) {
@@ -85,7 +85,7 @@ final class ScheduleRulesTest {
         assertThat(last.parentEpoch()).isEqualTo(at("2026-03-27T13:00"));
     }
 
-    /** The clocks of Berlin are put forward at 02:00 of the 29th: the time that is left out comes an hour later, once. */
+    /** Daylight saving time starts in Berlin at 02:00 on the 29th, so the skipped time runs once, an hour later. */
     @Test
     void atTimesOfTheDayInTheirZone() {
         set(daily("02:30", "15:00"));

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When the format version is raised, with another meta server and replica servers that a test plays. */
+/** When the format version is raised, with a simulated second meta server and simulated replica servers. */
 final class FormatKeeperTest {
     private static final HostPort SELF = new HostPort("127.0.0.1", 34601);
     private static final HostPort OTHER = new HostPort("127.0.0.1", 34602);

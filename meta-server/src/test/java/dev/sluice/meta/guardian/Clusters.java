@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A cluster as a test describes it: one app with id 1, nodes n1 and up. */
+/** Builds test clusters: one app with id 1, and nodes n1 and up. */
 final class Clusters {
     static final Gpid P = new Gpid(1, 0);
     static final long NOW_MS = 1_000_000;
@@ -30,7 +30,7 @@ final class Clusters {
                 List.of(new AppCreated(1, "orders", "pegasus", partitions, replicas, new TreeMap<>(), true, false, 1)));
     }
 
-    /** One partition, three replicas wanted, with this configuration since {@code atMs}. */
+    /** One partition with a replica count of 3, configured as given at {@code atMs}. */
     static MetaState configured(long atMs, int primary, int... secondaries) {
         return configure(app(1, 3), atMs, primary, secondaries);
     }
@@ -69,12 +69,12 @@ final class Clusters {
         return replica(number, ReplicaView.onDisk(new Ballot(1), committed, prepared, Ballot.NONE, false));
     }
 
-    /** An inactive replica that has heard of one ballot, and whose last mutation is of another. */
+    /** An inactive replica that has seen ballot {@code heard} and whose last mutation has {@code lastBallot}. */
     Clusters log(int number, long heard, long lastBallot, long prepared) {
         return replica(number, ReplicaView.onDisk(new Ballot(heard), 0, prepared, new Ballot(lastBallot), false));
     }
 
-    /** A primary that could not be created, and can be now. */
+    /** A primary whose creation failed and is now possible under a new ballot. */
     Clusters wantsNewBallot(int number, long ballot) {
         return replica(
                 number,

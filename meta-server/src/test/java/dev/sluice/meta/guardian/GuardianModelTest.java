@@ -11,9 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every combination of how four nodes stand, which of them are members, which replica has failed, which node has lost its
- * disk, and whether one learns: it ends in a whole partition if a member is left that can serve, in a stated wait if not, and
- * then nothing follows any more.
+ * Checks every combination of the status of four nodes, the membership, a failed replica, a lost disk and a learner. The partition must
+ * become healthy if a usable member is left, or otherwise report what it waits for, and then remain stable.
  */
 class GuardianModelTest {
     private static final Gpid P = new Gpid(1, 0);
@@ -21,7 +20,7 @@ class GuardianModelTest {
     private static final int REPLICAS = 3;
     private static final int TURNS_MAX = 80;
 
-    /** One combination; node 1 is the primary, node 4 no member. */
+    /** One combination. Node 1 is the primary, and node 4 is not a member. */
     private record Case(
             List<Standing> standings,
             List<Integer> secondaries,
@@ -93,7 +92,7 @@ class GuardianModelTest {
                     .allMatch(node -> cluster.standing(node) == Standing.LIVE);
             return true;
         }
-        // Nobody who could serve was a member.
+        // No member was able to serve.
         assertThat(cluster.waiting()).as(what).containsKey(P);
         assertThat(end.members())
                 .as(what)

@@ -61,9 +61,7 @@ class GuardianTest {
         assertThat(plan.waiting()).containsEntry(P, "no node is alive");
     }
 
-    /**
-     * What becomes of primary n1 and secondaries n2, n3 when each stands so: L live, S silent, A arriving, D dead.
-     */
+    /** The outcome for primary n1 and secondaries n2, n3 by their status: L live, S silent, A arriving, D dead. */
     @ParameterizedTest(name = "{0} -> {1}")
     @CsvSource({
         "LLL, same",
@@ -236,7 +234,7 @@ class GuardianTest {
     void nobodyWaitsForANodeWhosePlaceWasTaken() {
         MetaState replaced = configure(configure(configured(1, 1, 2, 4), NOW_MS - 3, 1, 2), NOW_MS - 2, 1, 2, 3);
         MetaState emptied = configure(replaced, NOW_MS - 1, 1, 2);
-        // n3 has lost its disk and is here again, n4 was taken away before.
+        // n3 is back with an empty disk; n4 was removed earlier.
         Plan plan = plan(emptied, new Clusters().live(1, 2, 3).node(4, Standing.DEAD));
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }

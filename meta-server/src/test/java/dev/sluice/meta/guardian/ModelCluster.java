@@ -24,14 +24,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader that asks the guardian turn by turn, and nodes that do at once what they are told. What must hold in every turn is
- * checked in every turn: ballots grow one by one; whoever becomes primary was a member; the one before it is dead, has
- * failed, is a new run, or has confirmed that it serves no more.
+ * A model with a leader that runs the guardian once per turn and nodes that obey immediately. Every turn checks the invariants: ballots
+ * increase by one, a new primary was a member, and the previous primary is dead, has failed, has restarted or has confirmed the handover.
  */
 public final class ModelCluster {
     private static final long REPLACE_DELAY_MS = 10_000;
     private static final long TURN_MS = 1_000;
-    /** So many turns without a record outlast every delay. */
+    /** This many turns without a record outlast every delay. */
     private static final int QUIET_TURNS = 12;
 
     private final Guardian guardian = new Guardian(REPLACE_DELAY_MS, Admission.ANY);
@@ -45,7 +44,7 @@ public final class ModelCluster {
     private long lastSequence;
     private long wallMs = 1_000_000;
 
-    /** One node, with what it has on its disk. */
+    /** One node and the contents of its disk. */
     private static final class Node {
         private Standing standing = Standing.LIVE;
         private final Map<Gpid, Long> prepared = new HashMap<>();
@@ -75,7 +74,7 @@ public final class ModelCluster {
         return moves;
     }
 
-    /** Why moves that are under way no more ended; empty for one that was done. */
+    /** The failure reason of each move that ended; an empty string on success. */
     public Map<Gpid, String> ended() {
         return ended;
     }
@@ -94,7 +93,7 @@ public final class ModelCluster {
                 new AppCreated(id, "app" + id, "pegasus", partitions, replicas, new TreeMap<>(), true, false, 1)));
     }
 
-    /** The members have the data. */
+    /** Configures a partition and gives its members the data. */
     public void configure(Gpid gpid, List<HostPort> members) {
         Configuration now = configuration(gpid);
         apply(List.of(new PartitionsConfigured(
@@ -116,7 +115,7 @@ public final class ModelCluster {
                 .toList();
     }
 
-    /** Its disk has nothing any more. */
+    /** Erases a node's disk. */
     public void wipe(HostPort node) {
         at(node).prepared.clear();
     }
@@ -133,7 +132,7 @@ public final class ModelCluster {
         learners.put(gpid, List.of(node));
     }
 
-    /** One turn; returns how many records came of it. */
+    /** Runs one turn and returns the number of records that it produced. */
     public int turn() {
         wallMs += TURN_MS;
         List<MetaRecord> settled = Arrivals.settle(state, view(), 2);
@@ -173,7 +172,7 @@ public final class ModelCluster {
         }
     }
 
-    /** What the nodes do that are told. */
+    /** Lets the nodes execute their directives. */
     private void work() {
         for (Partition partition : state.partitions()) {
             Gpid gpid = partition.gpid();
@@ -292,7 +291,7 @@ public final class ModelCluster {
                 : ReplicaView.Role.INACTIVE;
     }
 
-    /** Turns until nothing changes for a while; returns how many turns changed something. */
+    /** Runs turns until the cluster is stable, and returns how many of them changed something. */
     public int settle(int turnsMax) {
         int changed = 0;
         int quiet = 0;
@@ -309,7 +308,7 @@ public final class ModelCluster {
         return changed;
     }
 
-    /** Nothing follows any more, however long it takes. */
+    /** Asserts that the cluster stays stable. */
     public void assertSilent() {
         for (int i = 0; i < 15; i++) {
             assertThat(turn()).as("records of a cluster at rest: %s", this).isZero();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Requests that pages of others make a browser send change nothing. */
+/** Cross-site requests must not change anything. */
 class PageGuardTest {
     private final PageGuard guard = new PageGuard(() -> true, () -> Set.of("meta1"));
 

@@ -74,7 +74,7 @@ class ImageStoreTest {
 
     private static final long PIECE_BYTES_MAX = 128 << 10;
 
-    /** S2.2: what else the member does, for the group and for the leader, waits no longer than one piece takes. */
+    /** S2.2: writing an image delays the member's other work by at most one step. */
     @Test
     void whoeverWritesAnImageRestsAfterEachSmallPiece() throws IOException {
         AtomicInteger rests = new AtomicInteger();
@@ -85,7 +85,7 @@ class ImageStoreTest {
         assertThat(rests.get()).isGreaterThanOrEqualTo((int) (image.bytes() / PIECE_BYTES_MAX));
     }
 
-    /** S2.10. At the place, counted from the end if negative: in the first line, in the state, in the checksum. */
+    /** S2.10. Flips a bit in the header, the state or the checksum. A negative position counts from the end. */
     @ParameterizedTest
     @ValueSource(ints = {0, 30, 200, -150, -4, -1})
     void aDamagedImageIsSetAsideAndTheOneBeforeIsTaken(int place) throws IOException {

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What every journal must do; the twin and the real one. */
+/** The contract of every journal, both the in-memory and the Ratis implementation. */
 abstract class JournalContract {
-    /** Opens the journal on what the one before has stored. */
+    /** Opens a journal on the data stored by the previous one. */
     abstract Journal open();
 
-    /** Waits until the member leads, or in a twin: makes it lead. */
+    /** Waits until the member leads. The in-memory implementation makes it lead. */
     abstract void untilLeading(Heard heard, Journal journal);
 
     /** Waits until the future is done. */
@@ -78,7 +78,7 @@ abstract class JournalContract {
         return text.getBytes(UTF_8);
     }
 
-    /** What a listener heard. */
+    /** Records the listener's callbacks. */
     static class Heard implements JournalListener {
         final List<String> log = Collections.synchronizedList(new ArrayList<>());
         final List<String> entries = Collections.synchronizedList(new ArrayList<>());

@@ -13,27 +13,27 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
-/** What the members of a group of three owe each other; the twins and the real ones. */
+/** The contract of a group of three journals, both in memory and on Ratis. */
 abstract class JournalGroupContract {
     final List<Journal> journals = new ArrayList<>();
     final List<Heard> heard = new ArrayList<>();
 
-    /** Starts three members, and says how long their lease is. */
+    /** Starts three members and returns their lease duration. */
     abstract long start();
 
-    /** Those of that member. */
+    /** The image store of a member. */
     abstract ImageStore images(int member);
 
-    /** From here on no word passes between that member and the others. */
+    /** Partitions a member from the others. */
     abstract void cutOff(int member);
 
-    /** All hear each other again. */
+    /** Heals the network partition. */
     abstract void heal();
 
-    /** Lets so much time pass. */
+    /** Advances time. */
     abstract void pass(long ms);
 
-    /** Lets time pass until that is so. */
+    /** Advances time until the condition holds. */
     abstract void until(BooleanSupplier condition);
 
     @Test
@@ -95,7 +95,7 @@ abstract class JournalGroupContract {
         return indexes.get(indexes.size() - 1);
     }
 
-    /** True once the member has let go of the log that it was told it may forget. */
+    /** True once the member has purged the log that it was allowed to release. */
     abstract boolean isForgotten(int member);
 
     @Test

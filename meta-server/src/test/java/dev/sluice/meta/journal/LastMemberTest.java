@@ -97,7 +97,7 @@ class LastMemberTest {
         RatisJournal journal = open.get(2);
         assertThat(journal.members().addresses()).containsExactly(members.get(2).clients());
         assertThat(journal.propose(JournalContract.bytes("next")).join()).isInstanceOf(ProposeOutcome.Committed.class);
-        // The others lead themselves again, and hear nothing of it.
+        // The old members elect their own leader and stay separate from the new group.
         await().atMost(30, SECONDS)
                 .until(() -> !open.get(0).members().nameIfLed().isEmpty());
         assertThat(open.get(0).members().nameIfLed())

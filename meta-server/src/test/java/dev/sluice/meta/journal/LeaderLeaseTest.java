@@ -28,12 +28,12 @@ class LeaderLeaseTest {
         assertThat(lease.isValid()).isFalse();
         lease.onFollowed("m2", asked(LENGTH_MS / 2));
         assertThat(lease.isValid()).isTrue();
-        // What was asked earlier and is answered later changes nothing.
+        // A late acknowledgement of an older request changes nothing.
         lease.onFollowed("m2", asked(LENGTH_MS));
         assertThat(lease.isValid()).isTrue();
     }
 
-    /** While one member takes the place of another, either group must follow. */
+    /** While one member replaces another, both the old and the new configuration must acknowledge. */
     @Test
     void everyPartOfTheConfigurationNeedsItsMajority() {
         Majority before = new Majority(Set.of("m1", "m2"), 1);
@@ -45,7 +45,7 @@ class LeaderLeaseTest {
         assertThat(lease.isValid()).isTrue();
     }
 
-    /** Before it knows a configuration nobody leads. */
+    /** A member cannot lead before it has a configuration. */
     @Test
     void withoutAConfigurationThereIsNone() {
         assertThat(new LeaderLease(List::of, LENGTH_MS).isValid()).isFalse();

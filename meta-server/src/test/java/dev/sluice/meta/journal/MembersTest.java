@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a real group come and go while entries are proposed. */
+/** Members join and leave a real group while entries are proposed. */
 @Tag("long")
 class MembersTest {
     private static final long ELECTION_MS = 1_000;
@@ -66,7 +66,7 @@ class MembersTest {
 
     @Test
     void whatWasPromisedStaysWhileMembersComeAndGo() throws IOException {
-        // Another joins.
+        // A new member joins.
         Opened fourth = open(3, list);
         fourth.running()
                 .journal()
@@ -77,7 +77,7 @@ class MembersTest {
         awaitMembers(4);
         awaitPromises(20);
 
-        // The leader leaves, and hands over first.
+        // The leader transfers leadership and leaves.
         Running first = leader();
         change(leader -> leader.handOverTo(another(first)));
         await().atMost(PATIENCE).until(() -> !leader().equals(first));
@@ -87,7 +87,7 @@ class MembersTest {
         awaitMembers(3);
         awaitPromises(20);
 
-        // One loses its disk, and comes back as somebody else.
+        // A member loses its disk and rejoins under a new id.
         Running wiped = find(another(leader()));
         int position = position(wiped.address());
         close(wiped);
@@ -120,7 +120,7 @@ class MembersTest {
         }
     }
 
-    /** A list in another order must not lead a member to the wrong addresses. */
+    /** A reordered server list must not give a member the wrong addresses. */
     @Test
     void aMemberThatStartsAgainKnowsTheGroupFromItsJournal() throws IOException {
         Running follower = find(another(leader()));
@@ -171,7 +171,7 @@ class MembersTest {
         running.remove(member);
     }
 
-    /** One entry after the other, each until it is promised. */
+    /** Proposes entries sequentially, retrying each until it is committed. */
     private void propose() {
         for (int i = 0; !ending; i++) {
             String entry = "entry-" + i;
@@ -200,7 +200,7 @@ class MembersTest {
         CompletableFuture<Void> by(Members leader);
     }
 
-    /** Tried again while a new leader is not ready for it. */
+    /** Retries while a new leader is not ready. */
     private void change(Change change) {
         await().atMost(PATIENCE).until(() -> {
             Throwable failure = change.by(leader().journal().members())
@@ -221,7 +221,7 @@ class MembersTest {
                                 && each.journal().members().all().size() == count));
     }
 
-    /** An old one may still count on its lease when the next is elected, but not for longer than that lasts. */
+    /** An old leader's lease may overlap with a new leader's, but for no longer than the lease duration. */
     private Running leader() {
         List<Running> leaders = new ArrayList<>();
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {

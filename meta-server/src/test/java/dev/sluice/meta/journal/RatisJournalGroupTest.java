@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members in one process. Words to and from the one that is cut off wait where they are sent. */
+/** Three members in one process. Messages to and from a partitioned member block at the sender. */
 @Tag("long")
 class RatisJournalGroupTest extends JournalGroupContract {
     private static final String NONE = "";

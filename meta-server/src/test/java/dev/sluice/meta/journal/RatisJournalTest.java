@@ -105,7 +105,7 @@ class RatisJournalTest extends JournalContract {
             journal.release(heard.indexes.get(2));
             await().atMost(20, SECONDS).until(() -> logBytes() < files);
         }
-        // As a process leaves it that dies while it takes an image from a leader.
+        // Simulates a crash during the installation of an image from the leader.
         Files.move(directory.resolve("m0-images"), directory.resolve("m0-images.tmp20261231"));
         Files.createDirectories(directory.resolve("m0-images.incoming/snapshot-1"));
         try (Journal journal = open()) {
@@ -183,7 +183,7 @@ class RatisJournalTest extends JournalContract {
         }
     }
 
-    /** A member that comes back under another id at its old address took no entries any more, now and then. */
+    /** Otherwise a member that rejoins under a new id at its old address sometimes stops accepting entries. */
     @Test
     void entriesAreNotQueuedBehindOnesThatFailed() {
         try (RatisJournal journal = open()) {
@@ -192,7 +192,7 @@ class RatisJournalTest extends JournalContract {
         }
     }
 
-    /** Its thread that applies entries ends with the first error, and closes the rest without a word to us. */
+    /** The Ratis apply thread dies on the first error and closes the server without notifying the state machine. */
     @Test
     void aJournalThatClosedItselfSaysSo() {
         Heard heard = new Heard() {

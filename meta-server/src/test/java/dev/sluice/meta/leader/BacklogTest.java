@@ -18,7 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A journal is read faster than it is replayed; what is read and not replayed yet is in memory. */
+/** A journal is read faster than it is replayed, and the entries in between are held in memory. */
 class BacklogTest {
     private static final int ENTRIES = 20;
     private static final int ENTRY_BYTES = 1 << 20;
@@ -49,11 +49,11 @@ class BacklogTest {
         }
     }
 
-    /** Hands over one long entry after the other, as fast as it may. */
+    /** Delivers large entries as fast as the listener accepts them. */
     private static final class LongJournal implements Journal {
         @Override
         public void release(long index) {
-            // All that is here was replayed already.
+            // Nothing to purge.
         }
 
         final AtomicInteger handedOver = new AtomicInteger();

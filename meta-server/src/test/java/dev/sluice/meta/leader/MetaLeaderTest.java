@@ -74,7 +74,7 @@ class MetaLeaderTest {
         assertThat(after).isCompletedWithValue(2);
     }
 
-    /** Members of an earlier release may follow. */
+    /** Followers may run an older release. */
     @Test
     void aRecordOfANewerFormatIsRefusedUntilTheClusterWritesThat() {
         ClusterRecord newer = new ClusterRecord.ClusterRebuilt(5);
@@ -181,7 +181,7 @@ class MetaLeaderTest {
     @Test
     void aDecisionOfALostTermIsSkippedWhenTheJournalGivesItANewOne() {
         CompletableFuture<Integer> created = leader.submit(create("orders"));
-        // Lost and won again before the entry is proposed: the journal gives it the new term.
+        // Leadership is lost and regained before the entry is proposed, so the journal gives it the new term.
         journal.loseLeadership(0);
         journal.lead();
         sent.add(leader.submit(create("users")));

@@ -76,15 +76,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The leader's side of loads, with replicas whose reports a test writes. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** A fixture for the leader's side of loads, with replica reports written by the test. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 abstract class LeaderOfLoads {
     static final HostPort N1 = new HostPort("127.0.0.1", 34801);
     static final HostPort N2 = new HostPort("127.0.0.1", 34802);
     static final HostPort N3 = new HostPort("127.0.0.1", 34803);
     static final HostPort N4 = new HostPort("127.0.0.1", 34804);
     static final int PARTITIONS = 2;
-    /** What replica servers keep free. */
+    /** The disk space that replica servers keep free. */
     static final long RESERVE = DownloadOptions.DEFAULTS.reserveBytes();
 
     static final String WORDS_INACTIVE = "app(orders) is not executing bulk load";
@@ -152,7 +152,7 @@ abstract class LeaderOfLoads {
         return mayReturn.stream().collect(Collectors.toMap(node -> node, node -> loop.wallMs() + 60_000));
     }
 
-    // ---- What a test does
+    // ---- Test actions
 
     void writeManifest(int index, int bytes) throws IOException {
         Path partition = root.resolve("c/orders/" + index);
@@ -173,7 +173,7 @@ abstract class LeaderOfLoads {
         toldAtHalt.put(point, Set.copyOf(told));
     }
 
-    /** Until the driver has nothing more to do by itself: a step takes a few turns of the loop, and the journal's. */
+    /** Runs until the driver is idle. Each step takes a few turns of the loop and of the journal. */
     void settle() {
         for (int turn = 0; turn < 20; turn++) {
             onLoop(() -> {});
@@ -249,7 +249,7 @@ abstract class LeaderOfLoads {
         return call(AdminRpcs.CLEAR_BULK_LOAD, new ClearBulkLoadStateRequest("orders"));
     }
 
-    @SuppressWarnings("unchecked") // the table keeps each handler under the rpc that it was added with
+    @SuppressWarnings("unchecked") // the table stores each handler under the RPC that it was registered for
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> R call(Rpc<Q, R> rpc, Q request) throws Exception {
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));

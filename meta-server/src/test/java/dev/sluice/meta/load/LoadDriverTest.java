@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A load goes on as its replicas report. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** A load advances in response to replica reports. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 final class LoadDriverTest extends LeaderOfLoads {
     @Test
     void aLoadGoesFromStartToSucceedAsReplicasReport() throws Exception {
@@ -60,7 +60,7 @@ final class LoadDriverTest extends LeaderOfLoads {
         assertThat(journal.committedCount()).as("records of a load are few").isLessThanOrEqualTo(12);
     }
 
-    /** Replicas remember the loads of a meta group whose journal is lost: an id that they know already would mean nothing. */
+    /** Replicas remember the loads of a meta group whose journal was lost, and would ignore a reused id. */
     @Test
     void theIdOfALoadIsAboveAllBeforeItAndNeverBelowTheTime() throws Exception {
         long beforeMs = loop.wallMs();
@@ -75,14 +75,14 @@ final class LoadDriverTest extends LeaderOfLoads {
         assertThat(Objects.requireNonNull(directive(0)).getLoadId()).isGreaterThan(first);
     }
 
-    /** B.7: also between the last replica that is staged and the publish, which follows by itself. */
+    /** B.7: a cancel also works between the last replica being staged and the automatic publish. */
     @Test
     void cancelInDownloadedLeavesNothingToPublish() throws Exception {
         startAndAwaitDirective();
         AppLoad downloading = leader.state().loads().find(1).orElseThrow();
         List<LoadChange> staged =
                 List.of(new LoadChange.PartitionsStaged(List.of(stagedPartition(0), stagedPartition(1))));
-        // Both are in the queue before the driver hears that all is staged: so the cancel meets DOWNLOADED.
+        // Both are queued before the driver sees that everything is staged, so the cancel finds DOWNLOADED.
         CompletableFuture<AppPhase> phase = new CompletableFuture<>();
         loop.execute(() -> {
             var unused = leader.submit((state, wallMs) -> Decision.record(
@@ -106,7 +106,7 @@ final class LoadDriverTest extends LeaderOfLoads {
         assertThat(query().getAppStatus()).isEqualTo(BulkLoadStatus.BLS_CANCELED);
     }
 
-    /** B.18: the replicas of a dropped app are in no group, so each speaks for itself. */
+    /** B.18: the replicas of a dropped app have no primary, so each reports for itself. */
     @Test
     void aDroppedAppsLoadIsCanceledOnceEachOfItsReplicasSaysThatItIsClean() throws Exception {
         startAndAwaitDirective();
@@ -149,7 +149,7 @@ final class LoadDriverTest extends LeaderOfLoads {
         return new LoadChange.StagedPartition(index, new Ballot(1), List.of(N1, N2, N3));
     }
 
-    /** B.13: one bad source fails the load by name. */
+    /** B.13: a single source error fails the load with that error. */
     @Test
     void aSourceErrorOfOneReplicaFailsTheLoadAndANodeErrorDoesNot() throws Exception {
         startAndAwaitDirective();
@@ -164,7 +164,7 @@ final class LoadDriverTest extends LeaderOfLoads {
         assertThat(query().getHintMsg()).endsWith(": 1.0 on 127.0.0.1:34801: 0.sst: wrong MD5");
     }
 
-    /** B.11: only the partition with a new member goes back. */
+    /** B.11: only the partition with a new member returns to downloading. */
     @Test
     void aNewMemberTakesBackOnlyItsOwnPartition() throws Exception {
         startAndAwaitDirective();

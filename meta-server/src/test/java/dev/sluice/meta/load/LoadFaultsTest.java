@@ -8,10 +8,10 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.internal.MemberPhase;
 import org.junit.jupiter.api.Test;
 
-/** Where a load can be held, and where the process can be made to end. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** The fault points at which a load can be held or the process halted. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 final class LoadFaultsTest extends LeaderOfLoads {
-    /** B.7: a load that is held before it is published can be canceled there, and one that is let go goes on. */
+    /** B.7: a load held before the publish can be canceled there, and a released load continues. */
     @Test
     void aLoadIsHeldAtAFaultPointUntilItIsReleased() throws Exception {
         faults.hold("load.before-pin-manifests");
@@ -48,7 +48,7 @@ final class LoadFaultsTest extends LeaderOfLoads {
         await().until(() -> !query().isIsBulkLoading());
     }
 
-    /** B.9: where the process can end: before each record, and when it is in the state and no directive or reply has gone out. */
+    /** B.9: the process can halt before each record, and after it is committed but before any directive or reply is sent. */
     @Test
     void thereIsAPointBeforeAndAfterEachStepOfALoad() throws Exception {
         LoadFaults.halting().forEach(faults::halt);
@@ -59,7 +59,7 @@ final class LoadFaultsTest extends LeaderOfLoads {
         await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_PAUSED);
         control(BulkLoadControlType.BLC_RESTART);
         onLoop(
-                () -> { // in one turn of the loop, so that one record says it of both
+                () -> { // in one turn of the loop, so that one record covers both
                     report(0, MemberPhase.STAGED);
                     report(1, MemberPhase.STAGED);
                 });

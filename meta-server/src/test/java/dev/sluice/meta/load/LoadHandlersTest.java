@@ -18,8 +18,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What clients ask of loads, and in which words they are answered. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** The client requests for loads and the exact messages of their replies. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 final class LoadHandlersTest extends LeaderOfLoads {
     @Test
     void aStartIsRefusedInTheOrderAndWordsOfTheProtocol() throws Exception {
@@ -69,7 +69,7 @@ final class LoadHandlersTest extends LeaderOfLoads {
         assertThat(Objects.requireNonNull(directive(0)).getPriority()).isEqualTo(-9);
     }
 
-    /** B.5: what a report says is in the next query. */
+    /** B.5: reported progress is visible in the next query. */
     @Test
     void progressIsSeenByTheNextQuery() throws Exception {
         startAndAwaitDirective();
@@ -119,7 +119,7 @@ final class LoadHandlersTest extends LeaderOfLoads {
         assertThat(query().getAppStatus()).isEqualTo(BulkLoadStatus.BLS_INVALID);
     }
 
-    /** B.7: cancel also where Pegasus refuses it, and never after publish. */
+    /** B.7: a cancel is accepted even where Pegasus rejects it, but never after the publish. */
     @Test
     void cancelIsTakenBeforePublishAndRefusedWithTheReasonAfterIt() throws Exception {
         startAndAwaitDirective();
@@ -137,7 +137,7 @@ final class LoadHandlersTest extends LeaderOfLoads {
         }
     }
 
-    /** As a newer client would send it: it is not guessed what was meant, and the load goes on. */
+    /** A control type from a newer client is rejected rather than guessed at, and the load continues. */
     @Test
     void aControlThatIsNotKnownChangesNothing() throws Exception {
         startAndAwaitDirective();

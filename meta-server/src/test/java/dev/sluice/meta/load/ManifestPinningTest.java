@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What the leader reads of a file set before anything of it is fetched. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** The leader's checks of a file set before anything is downloaded. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 final class ManifestPinningTest extends LeaderOfLoads {
     /** Up to format version 3 the manifests of all partitions are one entry of the journal. */
     @Test
@@ -91,7 +91,7 @@ final class ManifestPinningTest extends LeaderOfLoads {
         assertThat(query().getHintMsg()).contains("1.1").contains("bulk_load_metadata");
     }
 
-    /** B.13: a set that is too large for the disks is refused with the numbers, and no group shrinks for it. */
+    /** B.13: a set that is too large for the disks is rejected with the sizes, and no partition loses a member. */
     @Test
     void aSetThatANodeHasNoRoomForFailsTheLoadBeforeAnythingIsWanted() throws Exception {
         writeManifest(0, 700);
@@ -111,7 +111,7 @@ final class ManifestPinningTest extends LeaderOfLoads {
         assertThat(configuration(0).members()).hasSize(3);
     }
 
-    /** B.13: what just fits is loaded; a dead node, and one that has not said what is free, are not asked. */
+    /** B.13: a set that just fits is loaded. Dead nodes and nodes that have not reported free space are ignored. */
     @Test
     void aSetThatJustFitsIsLoadedWhateverDeadNodesHave() throws Exception {
         writeManifest(0, 700);

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A store that does not answer. */
+/** Behavior when a store hangs. */
 @Timeout(30)
 class ManifestReaderTest {
     @Test

@@ -31,7 +31,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** B.21, B.22: what a start is refused for, and what a dry run says. */
+/** B.21, B.22: the reasons for rejecting a start, and the output of a dry run. */
 class StartRefusalsTest {
     private static final HostPort N1 = new HostPort("10.0.0.1", 34801);
     private static final HostPort N2 = new HostPort("10.0.0.2", 34801);
@@ -92,7 +92,7 @@ class StartRefusalsTest {
                 () -> check.plan(givenUp, 9, source, options));
     }
 
-    /** The store takes its time, and the app may be changed meanwhile. */
+    /** The app may change while the store is being read. */
     @Test
     void aLoadIsPlannedForTheAppAsItIsWhenItIsRecorded() throws Exception {
         MetaState state = withOrders(Map.of());
@@ -138,7 +138,7 @@ class StartRefusalsTest {
                 .hasMessage(words);
     }
 
-    /** The second node is dead, and never said what is free. */
+    /** The second node is dead and never reported its free space. */
     private static final class OneLive implements Nodes {
         @Override
         public long newestEpoch() {

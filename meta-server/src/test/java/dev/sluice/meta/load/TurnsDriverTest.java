@@ -9,10 +9,10 @@ import dev.sluice.wire.internal.MemberPhase;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Partitions get their turns to publish, and the query says what the others wait for. */
-@SuppressWarnings("NullAway") // a null that should not be there fails the test
+/** Partitions publish in turns, and the query shows what the others are waiting for. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
 final class TurnsDriverTest extends LeaderOfLoads {
-    /** A node ingests for few partitions at once, and the query says what the others wait for. */
+    /** A node ingests only a limited number of partitions concurrently. */
     @Test
     void partitionsOfANodePublishInTurns() throws Exception {
         publishOneByOne();
@@ -31,7 +31,7 @@ final class TurnsDriverTest extends LeaderOfLoads {
         await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_SUCCEED);
     }
 
-    /** Both partitions are staged on the same nodes, and it is the turn of the first. */
+    /** Stages both partitions on the same nodes and waits until the first has its turn. */
     private void publishOneByOne() throws Exception {
         nodeIngestingMax = 1;
         startAndAwaitDirective();
@@ -40,7 +40,7 @@ final class TurnsDriverTest extends LeaderOfLoads {
         await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_INGESTING && !awaitsTurn(0));
     }
 
-    /** Nobody waits for a partition that cannot publish. */
+    /** A partition that cannot publish must not block the others. */
     @Test
     void aPartitionThatHasToStageAnewGivesItsTurnUp() throws Exception {
         publishOneByOne();
@@ -53,7 +53,7 @@ final class TurnsDriverTest extends LeaderOfLoads {
         await().until(() -> !awaitsTurn(0));
     }
 
-    /** The member of a dead node may have said that it is staged. */
+    /** A member on a dead node may have reported earlier that it is staged. */
     @Test
     void aPartitionWithADeadMemberGivesItsTurnUp() throws Exception {
         publishOneByOne();

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The third of three members, which may lead. The first is what was left of the group, if it was replaced. */
+/** Runs as the third of three members. If the group was replaced, the first member is the survivor that replaced it. */
 class GroupWatchTest {
     private static final HostPort FIRST = new HostPort("10.0.0.1", 34601);
     private static final HostPort SECOND = new HostPort("10.0.0.2", 34601);
@@ -45,7 +45,7 @@ class GroupWatchTest {
         assertThat(successors).containsExactly(FIRST);
     }
 
-    /** Who is in the group is not known before the journal is open. */
+    /** The membership is unknown until the journal is open. */
     @Test
     void itAsksOnAfterItCouldNotAsk() {
         answers.put(FIRST, NEWER);
@@ -109,7 +109,7 @@ class GroupWatchTest {
                 .isFalse();
         assertThat(new Group("c-1", "old", 1_000_007, List.of()).hasReplaced(OURS))
                 .isFalse();
-        // An earlier release says less.
+        // An older release sends fewer fields.
         Group earlier = Group.from(new ObjectMapper().readTree("""
                 {"error": "ERR_OK", "members": [{"address": "10.0.0.1:34601", "id": "m0", "role": "leader"}]}"""));
         assertThat(earlier.members()).containsExactly(FIRST);
@@ -129,7 +129,7 @@ class GroupWatchTest {
                 new Member("m2", SELF, "", leads, -1, leads ? 0 : -1));
     }
 
-    /** Who has no answer is silent. */
+    /** A server without a scripted reply stays silent. */
     private final class ScriptedOthers implements GroupWatch.Others {
         @Override
         public Group own() {

@@ -25,7 +25,7 @@ class NewcomerTest {
         assertThat(newcomer.next(2)).isInstanceOf(Step.Begin.class);
     }
 
-    /** It may know of changes that were promised to last, and be the only one that still does. */
+    /** That server may be the only one that still has some committed changes. */
     @Test
     void oneJournalIsAGroupToGoInto() {
         newcomer.onWithout(SECOND, SERVERS, 0);
@@ -33,7 +33,7 @@ class NewcomerTest {
         assertThat(newcomer.next(1)).isInstanceOf(Step.Enter.class);
     }
 
-    /** The second has heard of all a moment sooner, and has begun. */
+    /** The second server heard from all the others slightly earlier and has already founded the group. */
     @Test
     void whoeverHadNoJournalAMomentAgoBeginsTheSameGroup() {
         newcomer.onWithout(SECOND, SERVERS, 0);
@@ -52,7 +52,7 @@ class NewcomerTest {
         assertThat(newcomer.next(60_001)).isInstanceOf(Step.Enter.class);
     }
 
-    /** Ids of the first members are their positions. */
+    /** The ids of founding members are their list positions. */
     @Test
     void listsThatDifferBeginNoGroup() {
         newcomer.onWithout(SECOND, SERVERS, 0);

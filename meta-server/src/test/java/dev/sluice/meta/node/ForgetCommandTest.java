@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replica servers that are gone for good. */
+/** The permanent removal of replica servers. */
 class ForgetCommandTest extends StreamFixture {
     @Test
     void noLeaderListsAForgottenNodeOrWaitsForItsFormat() {

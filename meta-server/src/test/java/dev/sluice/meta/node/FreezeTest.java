@@ -7,7 +7,7 @@ import dev.sluice.meta.state.FunctionLevel;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of which too few nodes are alive is left as it is, under virtual time. */
+/** A cluster with too few live nodes is frozen. Runs in virtual time. */
 class FreezeTest extends StreamFixture {
     @Test
     void enoughLiveNodesAreRepairedAndTooFewAreNotUntilOneComesBack() {

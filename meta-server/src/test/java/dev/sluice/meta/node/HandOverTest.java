@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A primary that serves is replaced only after it confirmed that it serves no more: whatever is lost, late or repeated. */
+/** A serving primary is replaced only after it has confirmed the handover, even if messages are lost, delayed or duplicated. */
 class HandOverTest extends StreamFixture {
     private List<FakeNode> nodes = List.of();
     private FakeNode primary;

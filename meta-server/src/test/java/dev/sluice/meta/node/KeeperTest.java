@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** How often the guardian is asked. */
+/** How often the guardian runs. */
 class KeeperTest extends StreamFixture {
     @Test
     void whileANodeIsAwayPlansDoNotMultiply() {
@@ -24,7 +24,7 @@ class KeeperTest extends StreamFixture {
         runFor(GRACE_MS + 1_000, left);
         assertThat(keeper.waiting()).containsKey(P);
 
-        // Plans at moments that are not those of the sweep.
+        // Trigger plans between the sweeps.
         for (int i = 0; i < 20; i++) {
             time.advance(37);
             keeper.look(P);
@@ -34,7 +34,7 @@ class KeeperTest extends StreamFixture {
         assertThat(plans - before).isBetween(10, 12);
     }
 
-    /** All of them in one entry would be more than the journal takes. */
+    /** All the configurations together would exceed the size of a journal entry. */
     @Test
     void manyPartitionsGetTheirReplicasInSeveralPlans() {
         cluster(3);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who counts as alive, and what a new run means, under virtual time. */
+/** Failure detection and the handling of node restarts, in virtual time. */
 class LivenessTest extends StreamFixture {
     @ParameterizedTest
     @CsvSource({"2000, 2000, 500", "2000, 2019, 500", "2000, 1000, 500", "900, 2000, 500", "2000, 3000, 0"})
@@ -87,7 +87,7 @@ class LivenessTest extends StreamFixture {
         assertThat(partition().configuration().members()).contains(again.address);
     }
 
-    /** The one before it may have answered the primary until its own lease ended. */
+    /** The previous leader may have acknowledged the primary's heartbeats until its own lease expired. */
     @Test
     void aNewLeaderCountsFromTheEndOfTheLeaseOfTheOneBeforeIt() {
         List<FakeNode> nodes = cluster(3);

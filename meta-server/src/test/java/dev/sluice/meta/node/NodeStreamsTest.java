@@ -286,7 +286,7 @@ class NodeStreamsTest extends StreamFixture {
         journal.lead();
         time.advance(GRACE_MS - 100);
         assertThat(partition().ballot().number()).isEqualTo(ballot);
-        // Whoever is back in the same run is taken as it is.
+        // A node that returns with the same incarnation keeps its replicas.
         nodes.forEach(FakeNode::hello);
         runFor(GRACE_MS * 2, nodes);
         assertThat(partition().ballot().number()).isEqualTo(ballot);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From the record that makes a node primary until it says that it serves, clients are not sent to it. */
+/** Clients are not routed to a new primary until it reports that it is serving. */
 class PrimariesTest extends StreamFixture {
     private final Primaries primaries = new Primaries(time, leader);
 
@@ -47,7 +47,7 @@ class PrimariesTest extends StreamFixture {
         assertThat(served).isDone();
     }
 
-    /** Whoever creates it again hears of the new one. */
+    /** A client that recreates the app must get a reply about the new one. */
     @Test
     void anAppThatIsDroppedIsWaitedForNoMore() {
         createApp(3);
@@ -72,7 +72,7 @@ class PrimariesTest extends StreamFixture {
         assertThat(primaries.isServing(partition())).isTrue();
     }
 
-    /** As when a whole cluster starts again: the only member stays, and has to open its replica first. */
+    /** As in a full cluster restart: the sole member remains primary but has to open its replica first. */
     @Test
     void aPrimaryThatStartsAnewIsAwaited() {
         List<FakeNode> nodes = cluster(1);

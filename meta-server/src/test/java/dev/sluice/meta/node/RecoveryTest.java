@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An empty meta group that waits to be told to recover, and nodes that have the replicas of a lost one. */
+/** An empty meta group in recovery mode, with nodes that hold the replicas of a lost group. */
 class RecoveryTest extends StreamFixture {
     private final Survey survey = new Survey(time, FunctionLevel.STEADY);
 

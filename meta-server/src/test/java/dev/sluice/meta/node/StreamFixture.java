@@ -36,7 +36,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A leader with its node streams, registry and guardian, and nodes that a test plays, under virtual time. */
+/** A leader with its node streams, registry and guardian, and fake nodes, in virtual time. */
 abstract class StreamFixture {
     static final Gpid P = new Gpid(1, 0);
     static final long GRACE_MS = 3_000;
@@ -110,7 +110,7 @@ abstract class StreamFixture {
         return nodes.stream().filter(node -> node != one).toList();
     }
 
-    /** Lets time pass while these nodes beat. */
+    /** Advances time while the given nodes send heartbeats. */
     void runFor(long durationMs, List<FakeNode> beating) {
         for (long passed = 0; passed < durationMs; passed += 100) {
             time.advance(100);
@@ -181,7 +181,7 @@ abstract class StreamFixture {
             time.runDue();
         }
 
-        /** Says that a learner is caught up, under the signature that this primary was told. */
+        /** Reports a learner as caught up, with the signature from this primary's directive. */
         void reportPrimary(long ballot, FakeNode caughtUp) {
             reportPrimary(ballot, caughtUp, signatureOf(caughtUp));
         }

@@ -42,7 +42,7 @@ class RebuildingTest {
         assertThat(state.requirePartition(new Gpid(2, 1)).ballot().number()).isEqualTo(1004);
     }
 
-    /** A node that was put out of the configuration has heard of a later ballot than those that went on without it. */
+    /** A node that was removed from the configuration may have seen a later ballot than the members with newer data. */
     @Test
     void theLastMutationCountsRatherThanTheBallotThatWasHeardOf() {
         MetaState state = rebuilt(
@@ -71,7 +71,7 @@ class RebuildingTest {
         assertThat(result.hint()).contains("app 3 is named 'orders_3'");
     }
 
-    /** Whoever lived through two losses may have such names. */
+    /** A cluster that was recovered twice may have such names. */
     @Test
     void theNameThatIsMadeForAnAppMayBeTakenToo() {
         Description orders = new Description("orders", 1, 1, new TreeMap<>());
@@ -128,7 +128,7 @@ class RebuildingTest {
         assertThat(result.hint()).contains("app 7 is left out", "app 8 is left out");
     }
 
-    /** A server that was away may come back with their only replicas, and is to keep them. */
+    /** An offline server may return with an app's only replicas, and must keep them. */
     @Test
     void anAppThatWasNotFoundIsNotTakenToBeGoneAndItsIdIsNotGivenAgain() {
         MetaState state = rebuilt(disk(1, "c-1", replica(2, 0, 1, 1, 1, ORDERS), replica(2, 1, 1, 1, 1, ORDERS)));

@@ -154,7 +154,7 @@ class JournalEntryTest {
                 .hasMessageContaining("install the release");
     }
 
-    /** S2.11. What is not in this list makes an entry that a meta server of the first release refuses to replay. */
+    /** S2.11. A record missing from this list yields an entry that a meta server of the first release refuses to replay. */
     @Test
     void anEntryIsOfTheFormatThatBroughtItsRecords() {
         Set<String> ofTheFirst = Set.of(

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Random histories, each decided on the state that it makes. */
+/** Properties of random histories, in which each record is chosen based on the state so far. */
 class MetaStatePropertiesTest {
     @Property(tries = 200)
     void replayingTheStoredRecordsGivesTheSameState(@ForAll long seed) {

@@ -68,8 +68,8 @@ class MetaStateTest {
     }
 
     /**
-     * Members of two releases compare their digests. A part or field that a later release adds is left out while it has the value
-     * that stands for its absence.
+     * Members of different releases compare their digests, so a part or field added by a later release is omitted while it has its default
+     * value.
      */
     @Test
     void aStateHasTheDigestThatItHadInFormatVersion2() {

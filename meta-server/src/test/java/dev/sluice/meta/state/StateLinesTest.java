@@ -23,7 +23,7 @@ class StateLinesTest {
         requireReadBack(MetaState.EMPTY.replay(new MetaStatePropertiesTest.History(seed).records));
     }
 
-    /** After each record of every kind that there is: loads in all phases, dropped apps, images. */
+    /** Checks the round trip after each kind of record: loads in all phases, dropped apps, images. */
     @Test
     void everyPartIsInTheLines() throws IOException {
         MetaState state = MetaState.EMPTY;
@@ -48,7 +48,7 @@ class StateLinesTest {
         assertThat(read.findApp("orders")).isEqualTo(state.findApp("orders"));
     }
 
-    /** S2.1: an image of any size is written beside the state, in no more memory. */
+    /** S2.1: writing an image of any size needs no second copy of the state in memory. */
     @Test
     void linesAreMadeOneByOne() throws IOException {
         List<Configuration> partitions = new ArrayList<>();

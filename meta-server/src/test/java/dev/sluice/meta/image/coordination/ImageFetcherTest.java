@@ -53,7 +53,7 @@ class ImageFetcherTest {
     private Answers answers = (source, part) -> part;
     private int fetched;
 
-    /** What comes of a part that somebody is asked for. */
+    /** Decides a source's reply to a chunk request. */
     private interface Answers {
         ByteBuffer of(HostPort source, ByteBuffer part) throws IOException;
     }
@@ -66,7 +66,7 @@ class ImageFetcherTest {
             asked.add(target.host() + " from " + (wanted.getOffset() >> 20));
             try {
                 ByteBuffer part = theirs.part(theirs.images().get(0), wanted.getOffset(), wanted.getLength());
-                @SuppressWarnings("unchecked") // nothing else is asked here
+                @SuppressWarnings("unchecked") // no other RPC is called here
                 R reply = (R) new MetaImageReply(Wire.error(ErrorCode.ERR_OK), answers.of(target, part));
                 return CompletableFuture.completedFuture(reply);
             } catch (IOException e) {
@@ -86,7 +86,7 @@ class ImageFetcherTest {
         }
     }
 
-    /** A member that has followed the group up to an image of 2 MiB, and has to get that. */
+    /** Sets up a member whose journal names a 2 MiB image that it still has to fetch. */
     @BeforeEach
     void follow() throws IOException {
         theirs.open();
