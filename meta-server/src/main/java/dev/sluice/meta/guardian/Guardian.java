@@ -30,11 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Never configured: all members are assigned at once across the live nodes, since there is no data yet.
- *   <li>The primary is dead or failed: the best live secondary, by ballot and then by prepared decree, takes over. Without one the partition waits, because only a member may become primary.
+ *   <li>The primary is dead or failed: the best live secondary, by ballot and then by prepared decree, takes over. Without
+ *       one the partition waits, because only a member may become primary.
  *   <li>While the primary is live, secondaries that are dead, failed, unreachable from the primary or surplus are removed.
  *   <li>A learner that has caught up becomes a secondary.
- *   <li>Under-replicated: a learner is chosen, preferably a recent member that still has the replica. A dead node is replaced only after a delay, in case it returns.
- *   <li>Fully replicated, or with learners assigned: a {@link Move} advances. A primary is switched only after it has confirmed that it stopped serving.
+ *   <li>Under-replicated: a learner is chosen, preferably a recent member that still has the replica. A dead node is
+ *       replaced only after a delay, in case it returns.
+ *   <li>Fully replicated, or with learners assigned: a {@link Move} advances. A primary is switched only after it has
+ *       confirmed that it stopped serving.
  * </ol>
  *
  * <p>A silent or arriving member blocks every decision that depends on it. {@link Arrivals} handles arriving members, and an {@link
