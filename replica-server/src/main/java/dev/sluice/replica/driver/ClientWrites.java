@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings the writes of clients to a replica's loop, and their results back. */
+/** Passes client writes to a replica's event loop and returns their results. */
 final class ClientWrites {
     private static final Logger LOG = LoggerFactory.getLogger(ClientWrites.class);
 
@@ -30,7 +30,7 @@ final class ClientWrites {
     private final Map<Long, Writer> unanswered = new HashMap<>();
     private long lastToken;
 
-    /** A write on its way to the loop: its rows, or the writer's operation gives them. */
+    /** A write queued for the loop. For an atomic operation, {@code rows} is empty. */
     private record Incoming(List<RowChange> rows, Writer writer) {}
 
     ClientWrites(EventLoop loop, RoleHost replica) {
@@ -38,12 +38,12 @@ final class ClientWrites {
         this.replica = replica;
     }
 
-    /** Any thread; {@code done} runs on the loop. */
+    /** Thread-safe; {@code done} runs on the loop. */
     void add(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
         add(new Incoming(rows, new Writer(null, done)));
     }
 
-    /** Any thread; {@code done} runs on the loop, or never: see {@link Writer#refuse}. */
+    /** Thread-safe; {@code done} runs on the loop, or never: see {@link Writer#refuse}. */
     void add(AtomicWrite operation, BiConsumer<@Nullable Long, ErrorCode> done) {
         add(new Incoming(List.of(), new Writer(operation, done)));
     }
@@ -74,7 +74,7 @@ final class ClientWrites {
         }
     }
 
-    /** Evaluates a round, unless the role that asked for it is no more: it has refused its writes then. */
+    /** Evaluates a batch, unless the requesting role has ended and so has already rejected the writes. */
     void evaluate(Role asker, List<Write> round, Engine engine) {
         if (replica.isClosed() || replica.role() != asker) {
             return;
@@ -118,7 +118,7 @@ final class ClientWrites {
         }
     }
 
-    /** The replica closes: all are refused. */
+    /** Fails all pending writes. */
     void close() {
         unanswered.values().forEach(writer -> writer.refuse(ErrorCode.ERR_INVALID_STATE));
         unanswered.clear();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a primary readable in an app with {@code replica.read_epoch=committed}. Without a snapshot of the committed epoch it takes a
- * substitute: a snapshot of its present rows, provided that these hold no load that another partition may still lack. Belongs to the
- * replica's loop.
+ * substitute: a snapshot of its current rows, provided that these hold no load that another partition may still lack. Confined to the
+ * replica's event loop.
  */
 final class CommittedReads {
     private static final String ENV = "replica.read_epoch";
@@ -24,10 +24,10 @@ final class CommittedReads {
     private final Runnable onNews;
     private @Nullable PartitionDirective told;
     private boolean readsCommitted;
-    /** The last publish that this run has applied. */
+    /** The last publish applied since the replica was opened. */
     private @Nullable Publish published;
 
-    /** @param onNews hears that there is a new substitute to report */
+    /** Creates the component; {@code onNews} runs when there is a new substitute to report. */
     CommittedReads(EngineSlot slot, History history, Supplier<ReplicaView> view, Runnable onNews) {
         this.slot = slot;
         this.history = history;

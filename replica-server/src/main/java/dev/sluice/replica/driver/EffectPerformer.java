@@ -22,7 +22,7 @@ import dev.sluice.wire.internal.PrepareReply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Does what a replica's role decides, and turns the end of it into the role's next event. Belongs to the replica's loop. */
+/** Performs the effects of a replica's role and feeds their results back as events. Confined to the replica's event loop. */
 final class EffectPerformer implements Effect.Handler {
     private final ReplicaServices services;
     private final Gpid gpid;
@@ -39,7 +39,7 @@ final class EffectPerformer implements Effect.Handler {
     private final RoleHost replica;
     private final Runnable onServing;
 
-    /** @param onServing runs when a primary has applied what it took over */
+    /** Creates the performer; {@code onServing} runs when a new primary has applied its inherited mutations. */
     EffectPerformer(
             ReplicaServices services,
             Gpid gpid,
@@ -110,7 +110,7 @@ final class EffectPerformer implements Effect.Handler {
     }
 
     private void evaluate(Role asker, List<Write> round) {
-        // Behind all that is committed, and not inside the step that led here: its other effects come first.
+        // Wait until all committed mutations are applied, and defer so that the current step's other effects run first.
         applier.afterwards(() -> loop.execute(() -> {
             if (slot.isVacant()) {
                 evaluate(asker, round);
@@ -164,7 +164,8 @@ final class EffectPerformer implements Effect.Handler {
         if (!applier.hasBacklog()) {
             learnRequester.ask(effect);
         } else {
-            // Only once the last batch is applied: behind a stalled engine, the whole log would pile up on the heap.
+            // Wait until the last batch is applied. Otherwise a stalled engine would let the whole log pile up on the
+            // heap.
             applier.afterwards(() -> learnRequester.ask(effect));
         }
     }

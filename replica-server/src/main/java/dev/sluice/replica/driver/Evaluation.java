@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Evaluates the atomic operations of one round. */
+/** Evaluates the atomic operations in a batch of writes. */
 final class Evaluation {
     private Evaluation() {}
 
-    /** The same writes, each with its rows: evaluated in order, each on the applied rows and those of the writes before it. */
+    /** Returns the writes with their resulting rows. Each is evaluated against the applied rows plus the preceding writes. */
     static List<Write> of(List<Write> round, Map<Long, Writer> writers, RowReader applied, long wallMs) {
         RowsAhead rows = new RowsAhead(applied);
         List<Write> evaluated = new ArrayList<>(round.size());

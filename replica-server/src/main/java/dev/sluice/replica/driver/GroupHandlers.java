@@ -23,12 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers what the members of a group send each other.
+ * Handles the RPCs between the replicas of a partition.
  *
- * <p>A message to a replica is read before the replica hears of it: one that says what cannot be is answered {@code
- * ERR_INVALID_PARAMETERS}. What is thrown once it was read is our own fault: what the handler throws is answered {@code
- * ERR_UNKNOWN} and logged by the thread that it ran on. What an effect of the replica's role throws takes the replica out
- * instead, and the asker waits until its time is over. An answer that waits for the log or a lesson is the replica's to give.
+ * <p>A request is decoded before it reaches the replica, and an invalid one gets {@code ERR_INVALID_PARAMETERS}. A later exception is a
+ * server bug: if the handler throws, the exception is logged and the caller gets {@code ERR_UNKNOWN}. If an effect of the role throws, the
+ * replica fails and the caller times out. Replies that wait for the log or for learn data are sent by the replica.
  */
 public final class GroupHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(GroupHandlers.class);
@@ -36,7 +35,7 @@ public final class GroupHandlers {
     private GroupHandlers() {}
 
     /**
-     * Adds them to the table. Chunks of checkpoints and parts of staged files are read on {@code reads}.
+     * Registers the handlers. Checkpoint chunks and parts of staged files are read on {@code reads}.
      *
      * @param parts reads a part of a staged file; blocks
      */
@@ -109,7 +108,7 @@ public final class GroupHandlers {
                 })));
     }
 
-    /** Hears, on the replica's loop, what was read of a message. */
+    /** Handles a decoded request on the replica's event loop. */
     private interface Hearer<M, R> {
         void hear(Replica replica, M message, Responder<R> responder);
     }

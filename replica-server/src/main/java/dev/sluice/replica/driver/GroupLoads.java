@@ -11,7 +11,7 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.LoadProgressReply;
 
-/** What the members of a partition say to each other of its load. Belongs to the replica's loop. */
+/** Checks the ballot of load messages between replicas and passes them to the load hooks. Confined to the replica's event loop. */
 final class GroupLoads {
     private final RoleHost replica;
     private final LoadHooks hooks;

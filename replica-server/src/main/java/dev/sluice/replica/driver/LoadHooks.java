@@ -13,66 +13,57 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica tells the loads on it, and asks of them. Every call comes on the replica's event loop, except where it
- * says otherwise, and must not block.
+ * The callbacks through which a replica notifies and queries the bulk load code. Unless noted otherwise, they run on the replica's event
+ * loop and must not block.
  */
 public interface LoadHooks extends AutoCloseable {
     /** True if the files of that publish are verified and on this disk. */
     boolean isStaged(Publish publish);
 
     /**
-     * The staged files of that publish, in the manifest's order; empty for a partition without files. Asked only after
-     * {@link #isStaged}, possibly on a maintenance pool.
+     * Returns the staged files of the publish in manifest order; empty for a partition without files. Called only after {@link #isStaged},
+     * possibly on a maintenance pool.
      */
     List<Path> stagedFiles(Publish publish);
 
-    /** True while a generation that is not current is to become that, so that none may be dropped. */
+    /** True while a rollback is pending, during which no generation may be dropped. */
     boolean rollsBack();
 
-    /** Id of the load whose files are staged here, 0 for none: a learner tells its primary. */
+    /** Id of the load staged here, 0 for none. A learner sends it to its primary. */
     long stagedLoadId();
 
-    /** Role, ballot or members are other than before. {@link LoadHost#view} has the new ones. */
+    /** Called when the role, ballot or members change. {@link LoadHost#view} has the new values. */
     void onViewChanged();
 
     /** The engine has applied the publish; reads see it. Called again for a publish that a restart replays. */
     void onPublished(Publish publish, long decree);
 
-    /** Everything up to the decree survives a crash: what was published up to there needs its staged files no more. */
+    /** Called when the engine is durable up to the decree, so loads published by then no longer need their staged files. */
     void onDurable(long decree);
 
-    /**
-     * What the leader wants of this partition's load; null: it speaks of none. Comes with every directive to this replica
-     * while it is primary, already checked against its ballot.
-     */
+    /** Passes the load part of each directive to a primary, after the ballot check; null if the directive names no load. */
     void onDirective(@Nullable LoadDirective directive);
 
-    /**
-     * What the leader wants of the load of this replica's partition while the replica is inactive: it takes part in nothing,
-     * and clears away what it may not keep.
-     */
+    /** Passes a load directive to an inactive replica, which takes no part in the load and only deletes obsolete files. */
     void onDirectiveAlone(LoadDirective directive);
 
-    /**
-     * What the primary wants of this member or learner, already checked against its ballot. The reply is the state at this
-     * moment.
-     */
+    /** Passes the primary's order to this member or learner, after the ballot check. Returns the current state. */
     GroupLoadReply onGroupLoad(GroupOrder order);
 
     /**
-     * A member's state came to this primary, already checked against its ballot. True if its node keeps the member from the load,
-     * and the group can do without it.
+     * Passes a member's progress to this primary, after the ballot check. Returns true if a problem on the member's node blocks the load
+     * and the group can do without that member.
      */
     boolean onProgress(HostPort member, MemberReport report);
 
-    /** The group's part of a primary's report, or an inactive replica's own; null while no directive names a load. */
+    /** The load part of the report: for the group on a primary, for itself on an inactive replica. Null while no directive names a load. */
     @Nullable
     PartitionLoadReport report();
 
-    /** Stops work and keeps what is verified: the replica closes. */
+    /** Stops work when the replica closes. Verified files are kept. */
     @Override
     void close();
 
-    /** After {@link #close}: done once nothing of the load's work touches the disk any more. Done on any thread. */
+    /** Completes, on any thread, once all disk activity of the load has stopped after {@link #close}. */
     CompletableFuture<?> ended();
 }

@@ -21,23 +21,23 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A replica, as the loads on it see it. Calls come on {@link #loop}, and so do all answers. */
+/** The interface of a replica to the bulk load code. Calls and callbacks run on {@link #loop}. */
 public interface LoadHost extends ReplicaFacts {
     Gpid gpid();
 
-    /** This server, as configurations name it. */
+    /** The address of this server in partition configurations. */
     HostPort self();
 
-    /** Of this process. */
+    /** The incarnation of this server process. */
     long incarnation();
 
-    /** Owns the replica's state. */
+    /** The event loop that owns the replica's state. */
     EventLoop loop();
 
-    /** Where staged files belong: beside the engine, on the same file system. Made by the loads when they need it. */
+    /** The directory for staged files, on the same file system as the engine. The load code creates it on demand. */
     Path loadDirectory();
 
-    /** Role, ballot, members and app as they are now. */
+    /** The current role, ballot, members and app. */
     ReplicaView view();
 
     @Override
@@ -50,44 +50,43 @@ public interface LoadHost extends ReplicaFacts {
         return view().role() == RoleName.LEARNER;
     }
 
-    /** What stands against publishing these files with mode behind; blocks, on any thread. */
+    /** Returns the reason, if any, why these files cannot be published in mode {@code behind}. Blocks; thread-safe. */
     Optional<String> findBehindConflict(List<Path> stagedFiles);
 
     /** Whether the engine has the rows of that generation. */
     boolean keepsGeneration(long id);
 
-    /** Flushes soon, and again until that decree is durable. {@link LoadHooks#onDurable} hears of it. */
+    /** Schedules flushes until the decree is durable, which {@link LoadHooks#onDurable} signals. */
     void flushSoon(long decree);
 
-    /** Something of {@link LoadHooks#report} changed: it goes to the leader at once. */
+    /** Sends a report to the leader immediately, because {@link LoadHooks#report} has changed. */
     void reportChanged();
 
     /**
-     * Does the slow part of a publish ahead, see {@link dev.sluice.replica.engine.Engine#preparePublish}. Runs on the maintenance pool; {@code done} gets null, or
-     * what went wrong. The publish is right without it.
+     * Does the slow part of a publish in advance on the maintenance pool, see {@link dev.sluice.replica.engine.Engine#preparePublish}.
+     * {@code done} gets null or the failure. This is only an optimization.
      */
     void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done);
 
     /**
-     * Proposes a publish; only a primary that serves can. {@code done} gets the decree once every member has it in its
-     * fsynced log and it is applied here; an exception means that it may yet be applied or not: look at {@link
-     * #publishedLoadId} before proposing again.
+     * Proposes a publish on a serving primary. {@code done} gets the decree once every member has fsynced it and it is applied here. After
+     * an exception the outcome is unknown: check {@link #publishedLoadId} before proposing again.
      */
     void proposePublish(Publish publish, BiConsumer<@Nullable Long, @Nullable RuntimeException> done);
 
-    /** Sends a group request to a member or learner; {@code done} gets the reply or what went wrong. */
+    /** Sends a group request to a member or learner; {@code done} gets the reply or the failure. */
     void sendGroupLoad(
             HostPort member, GroupLoadRequest request, BiConsumer<@Nullable GroupLoadReply, @Nullable Throwable> done);
 
-    /** Tells the primary of this partition how this member's load stands. */
+    /** Sends this member's load progress to the primary. */
     void sendProgress(LoadProgressRequest progress, BiConsumer<@Nullable LoadProgressReply, @Nullable Throwable> done);
 
-    /** Asks another member for a part of a file of a load; any thread. */
+    /** Requests part of a load's file from another member. Thread-safe. */
     CompletableFuture<LoadPartReply> askPart(HostPort member, LoadPartRequest request);
 
-    /** What a primary answers to the progress of a member that it can do without, see {@link LoadHooks#onProgress}. */
+    /** The primary's reply to a member that the group can do without, see {@link LoadHooks#onProgress}. */
     ErrorCode DISPENSABLE = ErrorCode.ERR_NO_NEED_OPERATE;
 
-    /** This replica cannot go on: it stops serving, says why, and gives way to a learner. */
+    /** Fails the replica: it stops serving and reports the cause, so that a learner can replace it. */
     void failReplica(String message);
 }

@@ -13,8 +13,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the epochs of a partition as the meta leader says, and keeps the rows as they were then. What changes this runs on the
- * replica's loop, any thread reads.
+ * Ends the epochs of a partition as ordered by the meta leader, and keeps a snapshot of each. Updates run on the replica's event loop;
+ * reads are thread-safe.
  */
 public final class PartitionEpochs {
     private final EngineSlot slot;
@@ -23,15 +23,17 @@ public final class PartitionEpochs {
     private final RoleHost replica;
     private final LongConsumer onEnded;
     private final LongFunction<@Nullable ReadableRows> stored;
-    /** An engine that was opened may have the rows of a load whose publish it is yet to apply, up to here: no epoch is read there. */
+    /** Up to this decree a reopened engine may already hold rows of a publish that it has yet to replay, so no snapshots are taken. */
     private long rowsAheadTo;
 
-    /** One that is not in the log yet: others would only stand behind it. */
+    /** True while a proposed mark is outstanding. Further marks would only queue behind it. */
     private boolean isProposed;
 
     /**
-     * @param stored finds the copy of a kept epoch on the disk
-     * @param onEnded hears of each epoch that every member has ended, from a primary
+     * Creates the epoch tracker of a replica.
+     *
+     * @param stored finds the on-disk copy of a kept epoch
+     * @param onEnded called on a primary for each epoch that all members have ended
      */
     PartitionEpochs(
             EngineSlot slot,
@@ -49,7 +51,7 @@ public final class PartitionEpochs {
         onOpened();
     }
 
-    /** The rows as they were when that epoch ended; null if they are not here. */
+    /** Returns the rows as of the end of the epoch, or null if this replica does not have them. */
     public @Nullable ReadableRows find(long epoch) {
         ReadableRows snapshot = slot.epochs().find(epoch);
         return snapshot != null ? snapshot : stored.apply(epoch);
@@ -60,12 +62,12 @@ public final class PartitionEpochs {
         return slot.epochs().findCommitted();
     }
 
-    /** Its engine is opened anew. */
+    /** Called when the engine is reopened. */
     void onOpened() {
         rowsAheadTo = history.prepared();
     }
 
-    /** What the leader says of the app's epochs; it says it again until the wanted one has ended. */
+    /** Handles the leader's epoch order, which the leader repeats until the requested epoch has ended. */
     void onOrder(EpochOrder order) {
         slot.epochs().onTold(order.getCommitted(), order.isSetKept() ? order.getKept() : Set.of());
         if (replica.isClosed() || !isPrimary() || slot.isVacant()) {
@@ -79,11 +81,11 @@ public final class PartitionEpochs {
             isProposed = true;
             writes.mark(new EpochMark(order.getWanted()), (decree, error) -> isProposed = false);
         } else if (onItsWay == 0) {
-            onEnded.accept(slot.epoch()); // what was said before has not arrived
+            onEnded.accept(slot.epoch()); // the earlier report was lost
         }
     }
 
-    /** An epoch has ended at that decree, and nothing behind it is applied yet. */
+    /** Called when an epoch has ended at the decree, before any later mutation is applied. */
     void onMarked(long epoch, long decree) {
         if (replica.isClosed()) {
             return;
@@ -93,7 +95,7 @@ public final class PartitionEpochs {
         } else if (decree > rowsAheadTo) {
             slot.epochs().onEnded(epoch, slot.watched()::snapshot);
         }
-        // What a new primary has taken over may end others: what is said never goes back.
+        // Mutations inherited by a new primary may end later epochs, and the reported epoch must never decrease.
         if (isPrimary() && history.epochBehind(decree) == 0) {
             onEnded.accept(epoch);
         }

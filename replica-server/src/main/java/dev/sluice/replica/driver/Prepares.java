@@ -14,7 +14,7 @@ import dev.sluice.wire.internal.PrepareReply;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The prepares that a replica has not answered yet. Belongs to its loop. */
+/** Tracks the received prepares that still await a reply. Confined to the replica's event loop. */
 final class Prepares {
     private final EventLoop loop;
     private final Applier applier;
@@ -42,14 +42,14 @@ final class Prepares {
         try {
             replica.perform(replica.role().onPrepare(token, prepare, loop.nowMs()));
         } catch (RuntimeException | Error e) {
-            unanswered.remove(token); // who called answers
+            unanswered.remove(token); // the caller sends the error reply
             throw e;
         }
     }
 
     void answer(Effect.Answer effect) {
         if (applier.isBehind() && effect.answer().outcome() == PrepareAnswer.Outcome.OK) {
-            // So that the primary sends no more than can be applied.
+            // Backpressure: delay the reply so that the primary sends no faster than this replica applies.
             applier.afterwards(() -> answerNow(effect));
         } else {
             answerNow(effect);
@@ -62,15 +62,15 @@ final class Prepares {
             return;
         }
         if (health.diskFails()) {
-            // As if it did not answer: the others go on without it. One that is only full would hold writes up for
-            // ever.
+            // Appear unreachable, so that the group continues without this replica. Otherwise it would block writes
+            // forever.
             responder.fail(ErrorCode.ERR_DISK_INSUFFICIENT);
         } else {
             responder.reply(GroupMessages.reply(effect.answer(), health.isNearlyFull(), incarnation));
         }
     }
 
-    /** Those whose answers waited for what will not be applied. */
+    /** Fails all pending prepares, whose replies wait for mutations that will not be applied. */
     void refuse() {
         unanswered.values().forEach(responder -> responder.fail(ErrorCode.ERR_INVALID_STATE));
         unanswered.clear();

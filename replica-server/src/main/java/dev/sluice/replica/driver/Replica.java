@@ -55,8 +55,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica: joins its parts, and hands on what comes from outside. Its state belongs to one event loop; reads of rows go to
- * {@link #engine} from any thread.
+ * An open replica: wires its components together and dispatches external events to them. Its state is confined to one event loop, but any
+ * thread may read rows through {@link #engine}.
  */
 public final class Replica implements Applier.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -64,7 +64,7 @@ public final class Replica implements Applier.Listener {
 
     private final Gpid gpid;
     private final ReplicaServices services;
-    /** Runs what waits for its disk. */
+    /** Runs blocking I/O on this replica's disk. */
     private final Executor maintenance;
 
     private final EventLoop loop;
@@ -97,9 +97,9 @@ public final class Replica implements Applier.Listener {
     private volatile boolean diverged;
 
     /**
-     * To be called on the loop.
+     * Must be called on the event loop.
      *
-     * @param onEpoch hears of each epoch that every member has ended, from a primary
+     * @param onEpoch called on a primary for each epoch that all members have ended
      */
     public Replica(
             ReplicaServices services,
@@ -206,22 +206,22 @@ public final class Replica implements Applier.Listener {
         return gpid;
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     public ReplicaView view() {
         return keeper.view();
     }
 
-    /** The rows; any thread. One that a checkpoint replaced throws: whoever reads then answers as for a wrong role. */
+    /** The storage engine; thread-safe. An engine replaced by a checkpoint throws, and readers then reply as for a wrong role. */
     public Engine engine() {
         return slot.watched();
     }
 
-    /** The rows as they were when epochs ended; any thread. */
+    /** The epoch snapshots; thread-safe. */
     public PartitionEpochs epochs() {
         return epochs;
     }
 
-    /** What clients asked of it; any thread. */
+    /** The client request counters; thread-safe. */
     public RequestCounts requests() {
         return requests;
     }
@@ -230,39 +230,39 @@ public final class Replica implements Applier.Listener {
         return loop;
     }
 
-    /** Where it lies. */
+    /** The replica's directory. */
     public Path path() {
         return directory.path();
     }
 
-    /** Decree up to which mutations are known to be committed; on the loop. */
+    /** Decree up to which mutations are known to be committed. Event loop only. */
     public long committedDecree() {
         return history.committed();
     }
 
-    /** Decree of the last mutation that this replica has taken; on the loop. */
+    /** Decree of the last prepared mutation. Event loop only. */
     public long preparedDecree() {
         return history.prepared();
     }
 
-    /** How far it is with compactions that were asked for; any thread. */
+    /** The progress of manual compactions; thread-safe. */
     public CompactionView compaction() {
         return upkeep.compaction().view();
     }
 
-    /** Verifies all its stored data now; any thread. The result goes to {@link NodeScrubs#results}. */
+    /** Starts a scrub of all stored data; thread-safe. The result goes to {@link NodeScrubs#results}. */
     public void requestScrub() {
         services.scrubs().setResult(gpid, NodeScrubs.State.RUNNING, "");
         loop.execute(upkeep.scrub()::request);
         loop.execute(storedEpochs::verify);
     }
 
-    /** Wall-clock time at which its last scrub completed, 0 if none has; any thread. */
+    /** Wall-clock time at which the last scrub completed, 0 if none has; thread-safe. */
     public long scrubCompletedMs() {
         return upkeep.scrub().completedMs();
     }
 
-    /** How long it has gone without a completed scrub; any thread. */
+    /** Time without a completed scrub; thread-safe. */
     public long scrubAgeMs() {
         return upkeep.scrub().ageMs();
     }
@@ -275,10 +275,7 @@ public final class Replica implements Applier.Listener {
         return hooks;
     }
 
-    /**
-     * Hands a client's write over; any thread. {@code done} gets its decree, or null and the error of the answer, on the
-     * loop.
-     */
+    /** Submits a client write; thread-safe. {@code done} runs on the loop, with the decree or with null and an error. */
     public void write(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
         ErrorCode refusal = refusal();
         if (refusal.isOk()) {
@@ -288,18 +285,18 @@ public final class Replica implements Applier.Listener {
         }
     }
 
-    /** The newest directive that it took; any thread. */
+    /** The latest accepted directive; thread-safe. */
     @Nullable
     public PartitionDirective told() {
         return told;
     }
 
-    /** True if its engine is found to be damaged; any thread. */
+    /** True if corruption was found in the engine; thread-safe. */
     public boolean isDamaged() {
         return !health.engineDamage().isEmpty();
     }
 
-    /** True if it is out because its node failed, not its data, and nobody else has that; any thread. */
+    /** True if the replica is the only member and failed because of a node problem, with its data intact; thread-safe. */
     public boolean waitsForItsNode() {
         ReplicaView now = keeper.view();
         return health.isOutForItsNode()
@@ -309,9 +306,8 @@ public final class Replica implements Applier.Listener {
     }
 
     /**
-     * Hands an atomic operation over; any thread. It is evaluated when all before it is applied. {@code done} as for {@link
-     * #write(List, BiConsumer)}, but it is never called if the operation may or may not take effect: a client that heard of
-     * an error would send it again.
+     * Submits an atomic operation, to be evaluated once all earlier writes are applied; thread-safe. {@code done} works as for {@link
+     * #write(List, BiConsumer)}, but is never called if the outcome is unknown, because a client would retry after an error.
      */
     public void write(AtomicWrite operation, BiConsumer<@Nullable Long, ErrorCode> done) {
         ErrorCode refusal = refusal();
@@ -322,12 +318,12 @@ public final class Replica implements Applier.Listener {
         }
     }
 
-    /** Whether the node can take a client's write now. */
+    /** Returns the error with which client writes are currently rejected, or {@code ERR_OK}. */
     private ErrorCode refusal() {
         if (health.isNearlyFull()) {
             return ErrorCode.ERR_DISK_INSUFFICIENT;
         }
-        // Clients try again after this one, as for too many writes at once.
+        // Clients retry after this error, as they do when the write queue is full.
         return applier.isBehind() ? ErrorCode.ERR_CAPACITY_EXCEEDED : ErrorCode.ERR_OK;
     }
 
@@ -356,13 +352,13 @@ public final class Replica implements Applier.Listener {
         }
     }
 
-    /** What the leader says of the app's epochs; on the loop. */
+    /** Handles the leader's epoch order. Event loop only. */
     public void onEpochs(EpochOrder order) {
         epochs.onOrder(order);
         committedReads.refresh();
     }
 
-    /** The leader's listing does not name this replica. */
+    /** Called when the leader's full list of directives omits this replica. */
     public void onNotNamed() {
         keeper.onNotNamed();
     }
@@ -376,8 +372,8 @@ public final class Replica implements Applier.Listener {
     }
 
     /**
-     * The load whose publish this replica can take from a log, 0 for none. After a restart a rollback is no longer staged, but it needs no
-     * files. A corrupt primary can teach only from its log.
+     * The load whose publish this replica can apply from a log, 0 for none. After a restart a rollback is no longer staged, but it needs no
+     * files. A corrupt primary can serve learners only from its log.
      */
     private long applicableLoadId() {
         return history.findUncommittedPublish()
@@ -386,14 +382,16 @@ public final class Replica implements Applier.Listener {
                 .orElseGet(hooks::stagedLoadId);
     }
 
-    /** The primary has another history. Like a corrupt replica, this one is moved aside and learns from a checkpoint. */
+    /**
+     * Called when the history conflicts with the primary's. Like a corrupt replica, this one is moved aside and learns from a checkpoint.
+     */
     private void onDiverged(String message) {
         LOG.error("{}: {}; its data is moved aside, and it learns from a checkpoint", gpid, message);
         services.corruptions().onFound(gpid);
         diverged = true;
     }
 
-    /** True if it is a learner whose history contradicts its primary's; any thread. */
+    /** True for a learner whose history conflicts with its primary's; thread-safe. */
     public boolean hasDiverged() {
         return diverged && view().role() == RoleName.LEARNER;
     }
@@ -406,12 +404,12 @@ public final class Replica implements Applier.Listener {
         writes.mark(publish, done);
     }
 
-    /** Takes it out for a failure of its node: what it has of the data is right. */
+    /** Fails the replica because of a node problem. Its data is intact. */
     void failByNode(String message) {
         health.failByNode(message);
     }
 
-    /** Any thread may read rows, or none for now. */
+    /** Called when the engine becomes readable, or temporarily unreadable. */
     private void onReadable(boolean readable) {
         if (readable && keeper.role().status().serving()) {
             performer.serve(new Effect.Serve());
@@ -422,7 +420,7 @@ public final class Replica implements Applier.Listener {
         reportChanged();
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     private void onDamageRead(Engine engine, EngineException damage) {
         loop.execute(() -> health.onDamage(slot, engine, damage));
     }
@@ -451,7 +449,7 @@ public final class Replica implements Applier.Listener {
         reporter.onChanged();
     }
 
-    /** What it says of itself to the meta leader; on the loop. */
+    /** Builds the replica's reports to the meta leader. Event loop only. */
     public Reporter reporter() {
         return reporter;
     }
@@ -460,7 +458,7 @@ public final class Replica implements Applier.Listener {
         return slot.publishedLoadId();
     }
 
-    /** On the loop. */
+    /** Event loop only. */
     boolean awaitsPublish(long loadId) {
         return history.mayPublishBehind(slot.appliedDecree(), loadId);
     }
@@ -469,7 +467,7 @@ public final class Replica implements Applier.Listener {
         return slot.appliedDecree();
     }
 
-    /** Flushes the engine soon, and again until that decree is durable; on the loop. */
+    /** Schedules flushes until the decree is durable. Event loop only. */
     public void flushSoon(long decree) {
         flusher.flushSoon(decree);
     }
@@ -478,7 +476,7 @@ public final class Replica implements Applier.Listener {
         return slot.durableDecree();
     }
 
-    /** Closes; the flush has been done if it could be. On the loop; log and engine are closed behind. */
+    /** Stops the replica. Event loop only. {@link #release} then closes the log and the engine. */
     public void close() {
         if (keeper.isClosed()) {
             return;
@@ -495,7 +493,7 @@ public final class Replica implements Applier.Listener {
         record.saveHint(slot, history);
     }
 
-    /** After {@link #close}: flushes and gives everything back, on the maintenance pool. */
+    /** After {@link #close}: optionally flushes, then closes the log and the engine on the maintenance pool. */
     public CompletableFuture<Void> release(boolean flush) {
         return CompletableFuture.allOf(flusher.stop(), swap.ended(), record.written(), storedEpochs.idle())
                 .thenRunAsync(() -> giveBack(flush), maintenance);
@@ -516,7 +514,7 @@ public final class Replica implements Applier.Listener {
 
     private void tick() {
         if (!keeper.isClosed()) {
-            // First: what fails in the middle of a tick does not end the next.
+            // Reschedule first, so that an exception in this tick does not stop the ticks.
             loop.schedule(TICK_MS, this::tick);
             onTick();
         }
@@ -594,7 +592,7 @@ public final class Replica implements Applier.Listener {
         LOG.info("{}: published load {} at decree {}", gpid, publish.loadId(), decree);
         committedReads.onPublished(publish);
         hooks.onPublished(publish, decree);
-        // A flush that began in between may have said so before the publish was known here.
+        // A concurrent flush may have reported this decree as durable before the hooks knew of the publish.
         if (!keeper.isClosed()) {
             hooks.onDurable(slot.durableDecree());
         }
@@ -604,7 +602,7 @@ public final class Replica implements Applier.Listener {
 
     @Override
     public void onApplyFailed(String message) {
-        // Not inside the step that led here: its other effects come first.
+        // Deferred, so that the current step's other effects run first.
         loop.execute(() -> {
             keeper.fail(message);
             prepares.refuse();

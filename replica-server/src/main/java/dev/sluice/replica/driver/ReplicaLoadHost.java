@@ -26,7 +26,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A replica, as its loads see it. */
+/** Adapts a replica to the interface that the bulk load code uses. */
 record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirectory) implements LoadHost {
     private static final int TIMEOUT_MS = 3_000;
 

@@ -26,18 +26,18 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 
 /**
- * What all replicas of a node share.
+ * The services shared by all replicas of a node.
  *
- * @param self this server, as configurations name it
- * @param incarnation of this process
+ * @param self the address of this server in partition configurations
+ * @param incarnation the incarnation of this process
  * @param format the format version that the cluster writes
  * @param agreedClock the wall clock checked against the meta leader's, for whatever deletes or overwrites by age
- * @param disks where replicas lie
+ * @param disks the data directories
  * @param logs opens the log in a directory
- * @param maintenance gives who runs what waits for the disk of a path: opening, flushing, publishing, checkpoints
- * @param compactions runs those that operators ask for
- * @param saves writes rows for checkpoints of apps
- * @param endReaders ends what holds rows of a replica for longer than one read: its engine is about to go
+ * @param maintenance returns the executor for blocking I/O on a path's disk: opening, flushing, publishing, RocksDB checkpoints
+ * @param compactions schedules manual compactions
+ * @param saves uploads app checkpoints
+ * @param endReaders closes a replica's long-lived readers, such as scans, before its engine is closed
  */
 public record ReplicaServices(
         HostPort self,
@@ -60,7 +60,7 @@ public record ReplicaServices(
         Consumer<Gpid> endReaders,
         ReplicaSettings settings)
         implements LearnServices, UpkeepServices, StoredEpochServices {
-    /** A batch of a scan takes up to 5 s, and no read takes longer. */
+    /** A scan batch, the longest kind of read, takes up to 5 s. */
     private static final long READERS_MS_MAX = 30_000;
 
     private static final long READERS_LOOK_MS = 100;
@@ -76,13 +76,13 @@ public record ReplicaServices(
     }
 
     /**
-     * Ends the readers of a closed engine until nobody uses it: before that its background work goes on in its files, and no
-     * other can be opened in its place. False if it is still used after 30 s. Blocks.
+     * Closes the readers of a closed engine and blocks until it is unused. Until then its background work still uses its files, so no other
+     * engine can be opened there. Returns false if it is still in use after 30 s.
      */
     @Override
     public boolean awaitUnused(Gpid gpid, Engine closed) throws InterruptedException {
         for (long waitedMs = 0; waitedMs < READERS_MS_MAX; waitedMs += READERS_LOOK_MS) {
-            // Again each time: a scan that was in the middle of a batch has been put back since.
+            // Repeated, because a scan that was in the middle of a batch may have been re-registered since.
             endReaders.accept(gpid);
             if (closed.awaitClosed(READERS_LOOK_MS)) {
                 return true;

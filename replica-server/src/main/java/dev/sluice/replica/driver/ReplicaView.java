@@ -8,12 +8,12 @@ import dev.sluice.wire.internal.AppDescription;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica is at one moment. Safe for use by several threads.
+ * An immutable view of a replica's state, safe to share between threads.
  *
- * @param role what it does
- * @param serving a primary that has committed all it took over
- * @param configuration with the ballot; the newest that it was told
- * @param app name, partition count and envs; null until told
+ * @param role the current role
+ * @param serving true for a primary that has committed all inherited mutations
+ * @param configuration the latest known configuration
+ * @param app name, partition count and envs; null before the first directive
  */
 public record ReplicaView(
         RoleName role,

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a replica says of itself to the meta leader. Belongs to its loop. */
+/** Builds a replica's reports to the meta leader. Confined to the replica's event loop. */
 public final class Reporter {
     private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
 
@@ -62,7 +62,7 @@ public final class Reporter {
         this.onReport = onReport;
     }
 
-    /** Hands the report over soon, once for all changes until then. */
+    /** Schedules a report. Changes made before it is built are coalesced. */
     void onChanged() {
         if (isQueued || replica.isClosed()) {
             return;
@@ -76,7 +76,7 @@ public final class Reporter {
         });
     }
 
-    /** How it stands. */
+    /** Builds a report of the current state. */
     public ReplicaReport report() {
         Status status = replica.role().status();
         ReplicaReport report = Reports.of(status)
@@ -105,19 +105,19 @@ public final class Reporter {
         return report;
     }
 
-    /** The last that ended here; 0 while another may have, and is not applied: what is reported never goes back. */
+    /** The last ended epoch, or 0 while an unapplied mutation may end a later one, so that no outdated epoch is reported. */
     private long epoch() {
         return history.epochBehind(slot.appliedDecree()) == 0 ? slot.epoch() : 0;
     }
 
-    /** The newest that it has heard of, also in an earlier run. */
+    /** The highest known ballot, including the one persisted before a restart. */
     public Ballot ballot() {
         Ballot heard = replica.role().configuration().ballot();
         Ballot noted = record.identity().ballot();
         return heard.isOlderThan(noted) ? noted : heard;
     }
 
-    /** What its node says of it when it registers. */
+    /** Describes the replica for the node's registration. */
     public ReplicaOnDisk onDisk() {
         return new ReplicaOnDisk(
                         Wire.gpid(gpid),
@@ -130,7 +130,7 @@ public final class Reporter {
                 .setLastPreparedBallot(lastPreparedBallot());
     }
 
-    /** 0 if the log ends before what the engine has, or cannot be read. */
+    /** Returns 0 if the log ends before the engine's decree or cannot be read. */
     private long lastPreparedBallot() {
         try {
             return lineage.ballotAt(history.prepared());

@@ -10,11 +10,11 @@ import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import java.util.List;
 
-/** What replicas report to the leader. */
+/** Factory methods for replica reports. */
 public final class Reports {
     private Reports() {}
 
-    /** The part that the role knows. */
+    /** Builds the part of a report that comes from the role. */
     static ReplicaReport of(Status status) {
         ReplicaReport report = new ReplicaReport()
                 .setRole(ReplicaRole.valueOf(status.role().name()))
@@ -42,7 +42,7 @@ public final class Reports {
         return report;
     }
 
-    /** Of a replica that cannot be opened or made. */
+    /** Builds the report of a replica that cannot be opened or created. */
     public static ReplicaReport damaged(Gpid gpid, long ballot, String message) {
         return new ReplicaReport()
                 .setGpid(Wire.gpid(gpid))

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a replica's {@link Role}, has performed what it decides, and shows what the replica is by now. Belongs to the replica's loop; any
- * thread may ask for the view.
+ * Holds a replica's current {@link Role}, dispatches its effects and publishes the resulting view. Confined to the replica's event loop,
+ * except that any thread may read the view.
  */
 final class RoleKeeper implements RoleHost {
     private static final Logger LOG = LoggerFactory.getLogger(RoleKeeper.class);
@@ -62,18 +62,18 @@ final class RoleKeeper implements RoleHost {
         return closed;
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     ReplicaView view() {
         return view;
     }
 
-    /** As the leader described it last; null before that. */
+    /** The app description from the latest directive; null before the first. */
     @Nullable
     AppDescription app() {
         return app;
     }
 
-    /** The leader wants that configuration; false if it is older than the one that is known, and so changes nothing. */
+    /** Applies a configuration from the leader. Returns false if it is ignored because its ballot is old or the replica is closed. */
     boolean onDirective(Configuration wanted, AppDescription described) {
         if (closed) {
             return false;
@@ -91,7 +91,7 @@ final class RoleKeeper implements RoleHost {
         return true;
     }
 
-    /** The leader's listing does not name this replica. */
+    /** Called when the leader's full list of directives omits this replica. */
     void onNotNamed() {
         if (!closed && role.name() != RoleName.INACTIVE && role.name() != RoleName.ERROR) {
             perform(role.onDirective(role.configuration().withoutAnyone(), loop.nowMs()));
@@ -151,19 +151,19 @@ final class RoleKeeper implements RoleHost {
         }
     }
 
-    /** A primary has applied all that it took over: clients may come. */
+    /** Starts serving clients, once a new primary has applied its inherited mutations. */
     void serve() {
         view = seen(true);
         onViewChanged.run();
     }
 
-    /** The rows cannot be read for now. */
+    /** Stops serving while the engine is unreadable. */
     void rest() {
         view = seen(false);
         onViewChanged.run();
     }
 
-    /** The replica is found until it is gone from the disk, and must not answer from what others have left behind. */
+    /** Stops serving for good. Lookups still find the replica until it is removed from disk, and it must not return stale data. */
     void close() {
         closed = true;
         view = seen(false);

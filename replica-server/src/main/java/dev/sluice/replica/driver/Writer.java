@@ -9,17 +9,13 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whoever waits for a write to end; on the replica's loop. */
+/** A write that awaits its result, with its completion callback. Confined to the replica's event loop. */
 final class Writer {
     private final @Nullable AtomicWrite operation;
     private final BiConsumer<@Nullable Long, ErrorCode> done;
     private boolean evaluated;
 
-    /**
-     * Waits for a write.
-     *
-     * @param operation null if the write was handed over with its rows
-     */
+    /** Creates a pending write; {@code operation} is null unless it is an atomic operation. */
     Writer(@Nullable AtomicWrite operation, BiConsumer<@Nullable Long, ErrorCode> done) {
         this.operation = operation;
         this.done = done;
@@ -41,8 +37,8 @@ final class Writer {
     }
 
     /**
-     * The write was refused. An operation that is evaluated stands in the log and may take effect after all: its client, which
-     * would send it again, hears nothing and times out. Any other write has the same result when it is repeated.
+     * Fails the write. An evaluated atomic operation may be in the log and still take effect, so its client gets no reply and times out
+     * instead of retrying. All other writes are safe to retry.
      */
     void refuse(ErrorCode error) {
         if (!evaluated) {

@@ -1,8 +1,8 @@
 /**
- * Runs one open replica: performs the effects of {@link dev.sluice.replica.replication}, connects storage, learning and upkeep,
- * reports to the meta leader, and lets loads hook in.
+ * Runs one open replica: performs the effects of {@link dev.sluice.replica.replication}, connects storage, learning and background
+ * maintenance, reports to the meta leader, and provides the hooks for bulk loads.
  *
- * <p>The state of a replica belongs to one event loop. Disk I/O runs on a pool and comes back as an event.
+ * <p>The state of a replica is confined to one event loop. Disk I/O runs on a pool and completes as an event.
  *
  * <p>Read {@link dev.sluice.replica.driver.Replica} first.
  */

@@ -5,10 +5,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A sparse index from decrees to their places in a log. Decrees follow each other without a gap.
+ * A sparse index from decrees to log positions. Decrees are contiguous.
  *
- * <p>The log is divided into runs: mutations whose records are adjacent in one segment. Only the start of each run is kept, so the
- * index grows with the bytes of the log and not with the number of its mutations. A reader steps through a run record by record.
+ * <p>The log is divided into runs: mutations whose records are adjacent in one segment. Only the start of each run is kept, so the index
+ * grows with the bytes of the log and not with the number of its mutations. A reader steps through a run record by record.
  */
 final class DecreeIndex {
     /** A run ends after this many bytes, which limits what a reader has to step over. */
@@ -19,13 +19,13 @@ final class DecreeIndex {
     /** Where a record must start to extend the last run; negative if none can. */
     private int runEnd = -1;
 
-    /** Of all records that were added, dropped ones included. */
+    /** Total size of all records ever added, including dropped ones. */
     private long addedBytes;
 
     /**
      * The start of a run.
      *
-     * @param bytesBefore of all records that were added before it
+     * @param bytesBefore total size of all records added before it
      */
     record Run(long firstDecree, long sequence, int offset, long bytesBefore) {}
 
@@ -74,7 +74,7 @@ final class DecreeIndex {
         return firstDecree();
     }
 
-    /** Forgets what is behind the decree; one that is before all of them empties the index there. */
+    /** Drops the entries after the decree. A decree before the first entry empties the index. */
     void dropAfter(long decree) {
         if (decree < lastDecree) {
             runs.tailMap(decree, false).clear();
@@ -83,7 +83,7 @@ final class DecreeIndex {
         }
     }
 
-    /** Forgets what stands in segments before this one, from the first decree on. */
+    /** Drops the leading entries that are in segments before the given one. */
     void dropSegmentsBefore(long sequence) {
         while (!runs.isEmpty() && runs.firstEntry().getValue().sequence() < sequence) {
             runs.pollFirstEntry();

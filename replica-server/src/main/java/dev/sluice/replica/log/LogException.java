@@ -1,6 +1,6 @@
 package dev.sluice.replica.log;
 
-/** The log cannot be read or written: a failing or full disk, or damage before its end. */
+/** The log cannot be read or written: the disk is failing or full, or the log is corrupt before its tail. */
 public final class LogException extends RuntimeException {
     public LogException(String message) {
         super(message);

@@ -3,9 +3,9 @@ package dev.sluice.replica.log;
 /**
  * Limits of a mutation log.
  *
- * @param segmentBytesMax a segment that has reached this size is followed by a new one
- * @param groupBytesMax records written at once, at most, unless one alone is longer
- * @param recordBytesMax a longer record is refused
+ * @param segmentBytesMax size at which the log rolls over to a new segment
+ * @param groupBytesMax maximum size of a batched write, unless a single record is larger
+ * @param recordBytesMax maximum record size; larger records are rejected
  */
 public record LogOptions(int segmentBytesMax, int groupBytesMax, int recordBytesMax) {
     /** Segments of 32 MiB, groups of 4 MiB, records of up to 256 MiB. */

@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the segments of a log as it is opened.
+ * Scans the segments of a log when it is opened.
  *
- * <p>A crash may cut only the end of the last segment, for a segment is fsynced before the next one is made. So what cannot
- * be read there, with nothing valid behind it, was never acknowledged and is cut off; all else is damage.
+ * <p>A segment is fsynced before the next is created, so a crash can tear only the tail of the last segment. Unreadable data there with no
+ * valid record after it was never acknowledged and is truncated. Any other unreadable data is corruption.
  */
 final class LogRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -33,10 +33,10 @@ final class LogRecovery {
     }
 
     /**
-     * What stands in a log.
+     * The recovered state of a log.
      *
-     * @param lastSequence of the segment to go on in; 0 if there is none
-     * @param lastSegmentBytes where to go on in it
+     * @param lastSequence the segment to append to; 0 if there is none
+     * @param lastSegmentBytes the append offset in that segment
      */
     record Recovered(DecreeIndex index, long lastSequence, int lastSegmentBytes) {}
 

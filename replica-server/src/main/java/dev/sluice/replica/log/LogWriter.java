@@ -7,8 +7,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The one thread on which all logs of a disk write: replicas that share a disk gain nothing from writing side by side. Those of
- * another disk have another, and do not wait for this one.
+ * The single writer thread for all logs on one disk, which would gain nothing from parallel writes. Each disk has its own thread, so a slow
+ * disk does not delay the others.
  */
 public final class LogWriter implements Executor, AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 30;
@@ -16,7 +16,7 @@ public final class LogWriter implements Executor, AutoCloseable {
 
     private final ExecutorService thread;
     private final Clock clock;
-    /** When that was handed over which is being written; {@link #IDLE} if nothing is. */
+    /** Submission time of the running task; {@link #IDLE} if there is none. */
     private volatile long waitingSinceMs = IDLE;
 
     /** Starts the thread. */
@@ -42,13 +42,13 @@ public final class LogWriter implements Executor, AutoCloseable {
         });
     }
 
-    /** How long what is being written has waited until now, for others and for the disk; 0 if nothing does. Any thread. */
+    /** Time since the running write was submitted, including its time in the queue; 0 if idle. Thread-safe. */
     public long waitedMs() {
         long since = waitingSinceMs;
         return since == IDLE ? 0 : Math.max(0, clock.nowMs() - since);
     }
 
-    /** Ends the thread once what it was given is done. Close the logs first. */
+    /** Stops the thread after the queued tasks. Close the logs first. */
     @Override
     public void close() {
         thread.shutdown();

@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one replica: what it prepared, in decree order.
+ * The write-ahead log of one replica: its prepared mutations in decree order.
  *
- * <p>A decree may be written again under a newer ballot; then it and all behind it are replaced. Calls come from one owner;
- * completions run on the log's own thread.
+ * <p>Rewriting a decree under a newer ballot replaces it and all later ones. Calls come from a single owner; completions run on the log's
+ * writer thread.
  *
- * <p>What the disk does not take, because it is full or fails, waits with all behind it: see {@link #trouble} and {@link
- * #retry}. Damage throws or comes as {@link LogException}, and ends the log until {@link #restartAfter}.
+ * <p>If the disk is full or failing, a write and all later ones stay queued: see {@link #trouble} and {@link #retry}. Corruption is
+ * reported as a {@link LogException} and makes the log unusable until {@link #restartAfter}.
  */
 public interface MutationLog extends AutoCloseable {
-    /** Decree of the first mutation that is still here, {@code lastDecree() + 1} if there is none. */
+    /** Decree of the oldest retained mutation, or {@code lastDecree() + 1} if the log is empty. */
     long firstDecree();
 
     /** Decree of the last mutation handed to {@link #append}; the decree it was opened at if there is none. */
@@ -24,37 +24,35 @@ public interface MutationLog extends AutoCloseable {
     long startOfTail(long bytes);
 
     /**
-     * Appends mutations; each follows the last one, or replaces the tail from its decree on. {@code done} runs when all are
-     * written (they survive a crash of the process), and with {@code fsync} also on the disk (they survive loss of power);
-     * calls that arrive meanwhile share one write. Done or failed in the order of the calls.
+     * Appends mutations; each follows the last one or replaces the tail from its decree on. {@code done} runs when all are written (they
+     * survive a process crash) and, with {@code fsync}, synced (they survive a power loss). Pending appends are batched into one write.
+     * Completions run in call order.
      */
     void append(List<Mutation> mutations, boolean fsync, Completion done);
 
-    /** What the disk says to the last try, while something waits for it; null if nothing does. Any thread. */
+    /** The disk error from the last attempt while writes are stalled, otherwise null. Thread-safe. */
     @Nullable
     LogException trouble();
 
-    /** Tries to write what waits for the disk. */
+    /** Retries the stalled writes. */
     void retry();
 
-    /** Mutations from a decree on, in order, up to about that many bytes but at least one if there is one. */
+    /** Reads up to about {@code bytesMax} of mutations starting at the decree; at least one, if any exists. */
     List<Mutation> read(long fromDecree, int bytesMax);
 
-    /** Drops everything behind the decree. */
+    /** Drops all mutations after the decree. */
     void dropAfter(long decree);
 
-    /** Gives back the space of segments that hold nothing at or behind the decree. */
+    /** Deletes the segments that contain only mutations before the decree. */
     void truncateBefore(long decree);
 
-    /**
-     * Forgets everything, also that the log failed or waits for the disk, and goes on behind the decree: the engine is ahead of what is here.
-     */
+    /** Discards all mutations, stalled writes and failures, and continues after the decree. Used when the engine is ahead of the log. */
     void restartAfter(long decree);
 
     @Override
     void close();
 
-    /** Hears how an append ended. */
+    /** Callback for the result of an append. */
     interface Completion {
         void onWritten();
 

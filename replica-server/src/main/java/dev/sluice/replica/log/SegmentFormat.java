@@ -9,18 +9,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a segment, big-endian.
+ * The binary format of a log segment, big-endian.
  *
- * <p>Header: magic (8), format version (4), flags (4), sequence number (8), base decree (8), CRC32C of all before (4). Then
- * records: marker (4), length of the payload (4), CRC32C (4), payload. The checksum covers the segment's sequence number, the
- * record's offset and the payload, so that a record which was copied to another place, or stands inside a value, is none.
- * Payload: kind (1), decree (8), and for a mutation its bytes.
+ * <p>Header: magic (8), format version (4), flags (4), sequence number (8), base decree (8), CRC32C of the preceding bytes (4). Then
+ * records: marker (4), payload length (4), CRC32C (4), payload. The checksum covers the segment's sequence number, the record's offset and
+ * the payload, so a record copied elsewhere or embedded in a value is invalid. Payload: kind (1), decree (8), and the encoded mutation, if
+ * any.
  */
 final class SegmentFormat {
     static final int FORMAT_VERSION = 1;
     static final int HEADER_BYTES = 36;
     static final int RECORD_HEADER_BYTES = 12;
-    /** In front of every record; what a search for records behind damage looks for. */
+    /** Starts every record. Recovery searches for it to find valid records after corrupt data. */
     static final int RECORD_MARKER = 0x5C1C_E10D;
 
     static final int PAYLOAD_HEADER_BYTES = 9;
@@ -35,11 +35,11 @@ final class SegmentFormat {
     private SegmentFormat() {}
 
     /**
-     * What a segment says of itself.
+     * The header of a segment.
      *
-     * @param sequence counts segments
-     * @param baseDecree the log's last decree when the segment began
-     * @param restart true: segments before this one are forgotten
+     * @param sequence the segment's sequence number
+     * @param baseDecree the log's last decree when the segment was created
+     * @param restart true if all earlier segments are obsolete
      */
     record Header(long sequence, long baseDecree, boolean restart) {
         ByteBuffer toBytes() {
@@ -60,7 +60,7 @@ final class SegmentFormat {
         }
     }
 
-    /** Reads a header; a newer format is refused with a {@link LogException}, which no tail-cutting may mend. */
+    /** Parses a header. A newer format causes a {@link LogException}, so that recovery does not treat it as a torn tail. */
     static Header header(Path segment, ByteBuffer bytes) throws BadHeaderException {
         if (bytes.remaining() < HEADER_BYTES) {
             throw new BadHeaderException("header of " + bytes.remaining() + " bytes, expected " + HEADER_BYTES);
@@ -112,7 +112,7 @@ final class SegmentFormat {
         return MutationCodec.decode(payload, PAYLOAD_HEADER_BYTES, payload.length - PAYLOAD_HEADER_BYTES);
     }
 
-    /** The payload of a whole and undamaged record at the offset; null if there is none. */
+    /** Returns the payload of the record at the offset, or null if there is no complete, valid record. */
     static byte @Nullable [] recordAt(ByteBuffer segment, long sequence, int offset) {
         if (segment.limit() - offset < RECORD_HEADER_BYTES + PAYLOAD_HEADER_BYTES
                 || segment.getInt(offset) != RECORD_MARKER) {

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records at known places. Keeps the segment open between two reads, and some of what lies behind the last one: small records
- * that follow each other would cost two calls of the system each.
+ * Reads records at known positions. Keeps the segment open and reads ahead, because consecutive small records would otherwise cost two
+ * system calls each.
  */
 final class SegmentReader implements AutoCloseable {
     private static final int AHEAD_BYTES = 256 << 10;
@@ -17,7 +17,7 @@ final class SegmentReader implements AutoCloseable {
     private final Path directory;
     private long sequence;
     private FileSystem.@Nullable File segment;
-    /** Of the open segment from {@code aheadFrom} on; empty if nothing was read yet. */
+    /** Read-ahead buffer for the open segment, starting at {@code aheadFrom}; empty before the first read. */
     private ByteBuffer ahead = ByteBuffer.allocate(0);
 
     private int aheadFrom;
@@ -27,7 +27,7 @@ final class SegmentReader implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** The payload of the record there; a {@link LogException} that names segment and offset if it is damaged. */
+    /** Returns the record's payload. If it is corrupt, throws a {@link LogException} that names the segment and offset. */
     byte[] read(long ofSequence, int offset) {
         Path path = directory.resolve(SegmentFormat.fileName(ofSequence));
         boolean wasOpen = segment != null && sequence == ofSequence;
@@ -60,13 +60,13 @@ final class SegmentReader implements AutoCloseable {
         }
     }
 
-    /** Another file may have taken the place of the one that is open: after an error of the disk a segment is written anew. */
+    /** Reopens the segment and retries, because the writer replaces a segment's file after a failed fsync. */
     private byte[] readAnew(long ofSequence, int offset) {
         close();
         return read(ofSequence, offset);
     }
 
-    /** Null if it is too long for that, or not as it should be: it may have been written after what is known was read. */
+    /** Reads the record through the read-ahead buffer. Null if it is too large or looks invalid, as it may after a concurrent write. */
     private byte @Nullable [] findAhead(FileSystem.File file, int offset) {
         byte[] known = recordAhead(offset);
         if (known != null) {
@@ -78,7 +78,7 @@ final class SegmentReader implements AutoCloseable {
             file.read(ahead, offset);
             ahead.flip();
         } catch (IOException e) {
-            // What lies behind the record may be what cannot be read.
+            // The unreadable range may be after the record.
             ahead.clear().limit(0);
         }
         return recordAhead(offset);

@@ -8,45 +8,44 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts records into segment files, several in one write. Used by one thread at a time.
+ * Writes batches of records to segment files. Used by one thread at a time.
  *
- * <p>A disk may refuse any step and take it later: after an error the same steps are performed again from the first that was
- * not followed by a {@link #flush}, and lead to the same files. A record has its place for good, so writing it again changes
- * nothing.
+ * <p>Steps are idempotent, because any of them may fail temporarily. After an error the caller repeats all steps since the last {@link
+ * #flush}, which produces the same files: the position of a record never changes.
  */
 final class SegmentWriter {
     private final FileSystem files;
     private final Path directory;
     private final int bufferBytesMax;
-    /** Grows with what is gathered: many logs are opened and hardly written. */
+    /** Grows on demand, because many logs are rarely written. */
     private ByteBuffer buffer = ByteBuffer.allocate(4 << 10);
-    /** Where the buffer's content goes. */
+    /** File offset of the buffer's content. */
     private long bufferOffset;
 
     private FileSystem.@Nullable File segment;
-    /** Of the last segment that was made; 0 if there is none. */
+    /** Sequence number of the newest segment; 0 if there is none. */
     private long newest;
-    /** Segments up to this one are closed, with all of their records on the disk. */
+    /** Segments up to this one are fsynced and closed. */
     private long sealed;
-    /** Up to here the newest segment holds what was written to it; behind it may be a piece of what was not. */
+    /** End of the successfully written data in the newest segment. A partial write may follow it. */
     private int end;
-    /** An fsync failed: what it was for may be in memory only, and the next fsync would not say so. */
+    /** An fsync failed. Its data may be only in memory, and a later fsync would not report that. */
     private boolean unsure;
 
-    /** One thing to do; they are done in order. */
+    /** One file operation. Steps are performed in order. */
     sealed interface Step {}
 
-    /** A new segment; the one before is on the disk by then. */
+    /** Creates a segment after fsyncing the previous one. */
     record NewSegment(Header header) implements Step {}
 
-    /** A record at its place in the newest segment. */
-    @SuppressWarnings("ArrayRecordComponent") // a payload is compared nowhere
+    /** Writes a record at its assigned offset in the newest segment. */
+    @SuppressWarnings("ArrayRecordComponent") // payloads are never compared
     record Append(long sequence, int offset, byte[] payload) implements Step {}
 
-    /** Segments before this one are deleted, once what stays is on the disk. */
+    /** Deletes the segments before this one, after fsyncing the remaining data. */
     record DeleteBefore(long sequence) implements Step {}
 
-    /** Everything there, also what could not be written, is given up; segments before this one are deleted. */
+    /** Discards all data, including unwritten records, and deletes the segments before this one. */
     record GiveUpBefore(long sequence) implements Step {}
 
     SegmentWriter(FileSystem files, Path directory, long lastSequence, int lastSegmentBytes, int bufferBytesMax)
@@ -72,7 +71,7 @@ final class SegmentWriter {
                 begin(newSegment.header());
             }
         } else if (step instanceof DeleteBefore deleteBefore) {
-            // What stays may stand in for records of what goes, written again under a newer ballot.
+            // The remaining records may replace deleted ones that were rewritten under a newer ballot.
             flush(true);
             delete(deleteBefore.sequence());
         } else if (step instanceof GiveUpBefore giveUp && giveUp.sequence() > newest) {
@@ -85,8 +84,8 @@ final class SegmentWriter {
     }
 
     /**
-     * Before steps are performed: forgets what an error left behind. A {@link LogException} says that records are lost which were
-     * written: they are not in the file any more.
+     * Cleans up after an error; call before performing steps. Throws a {@link LogException} if records that were reported as written are
+     * missing from the file.
      */
     void recover() throws IOException {
         buffer.clear();
@@ -96,7 +95,7 @@ final class SegmentWriter {
         }
     }
 
-    /** Writes what is gathered; with fsync returns once all before is on the disk. */
+    /** Writes the buffered records. With {@code fsync}, returns once all records so far are durable. */
     void flush(boolean fsync) throws IOException {
         if (segment == null) {
             return;
@@ -138,7 +137,7 @@ final class SegmentWriter {
     }
 
     private void begin(Header header) throws IOException {
-        // On the disk before the next one exists: so only the last segment can end in a torn tail.
+        // Fsync before the next segment exists, so that only the last segment can have a torn tail.
         flush(true);
         close();
         sealed = newest;
@@ -147,7 +146,7 @@ final class SegmentWriter {
         end = SegmentFormat.HEADER_BYTES;
     }
 
-    /** A file that is on the disk with that content; one that an earlier try left is replaced. */
+    /** Durably creates a file with the content, replacing any file left by an earlier attempt. */
     private FileSystem.File make(String name, ByteBuffer content) throws IOException {
         Path path = directory.resolve(name);
         files.delete(path);
@@ -166,7 +165,7 @@ final class SegmentWriter {
         }
     }
 
-    /** Puts a copy of the segment in its place, as long as all of it can be read. */
+    /** Replaces the segment with an fsynced copy, provided that all its records are readable. */
     private void writeAnew(FileSystem.File old) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(end);
         old.read(bytes, 0);
@@ -192,7 +191,7 @@ final class SegmentWriter {
         for (String name : files.list(directory)) {
             if (SegmentFormat.isSegment(name) && SegmentFormat.sequence(name) < beforeSequence) {
                 files.delete(directory.resolve(name));
-                // One after another: what is left after a crash has no hole.
+                // Sync after each deletion, so that a crash leaves no gap between segments.
                 files.syncDirectory(directory);
             }
         }

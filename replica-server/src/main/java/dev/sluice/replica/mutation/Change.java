@@ -4,34 +4,34 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a mutation does to a replica. It reads nothing: applying it again gives the same state. */
+/** The payload of a mutation. Applying it is idempotent. */
 public sealed interface Change {
-    /** Changes nothing; moves the commit point, or fills a decree. */
+    /** A no-op that advances the commit point or fills a decree. */
     record Nothing() implements Change {}
 
-    /** Rows are written and removed, in this order, atomically. */
+    /** Puts and deletes rows atomically, in the given order. */
     record Rows(List<RowChange> rows) implements Change {
         public Rows {
             rows = List.copyOf(rows);
         }
     }
 
-    /** Ends an epoch of the app in this partition. Every member has fsynced it before it counts. */
+    /** Ends an epoch of the app in this partition. Every member fsyncs it before it is committed. */
     sealed interface Mark extends Change {
         long epoch();
     }
 
-    /** Nothing else happens: the rows are to be read later as they are at this point. */
+    /** Ends an epoch without changing data, so that the rows can later be read as of this point. */
     record EpochMark(long epoch) implements Mark {}
 
     /**
-     * A load takes effect.
+     * Makes a load visible.
      *
-     * @param loadId grows from load to load of an app
-     * @param mode what it does to rows that are there
-     * @param epoch the app's epoch that it is
-     * @param manifestDigest of this partition's manifest, so that a replica knows that it staged the same; for a rollback,
-     *     which has no files, the id of the generation that is to be current again
+     * @param loadId increases with each load of an app
+     * @param mode how the load treats existing rows
+     * @param epoch the epoch that this publish ends
+     * @param manifestDigest digest of this partition's manifest, which a replica compares with what it staged; for a rollback, which has no
+     *     files, the id of the target generation
      * @param timeMs the wall-clock time at which a load of mode {@code behind} judges whether existing rows have expired
      * @param isRestore the load fills a restored app, so the generation that it replaces was never served
      */
@@ -42,7 +42,7 @@ public sealed interface Change {
             this(loadId, mode, epoch, manifestDigest, timeMs, false);
         }
 
-        /** A publish whose epoch is its time, as all were before format 7. */
+        /** A publish whose time equals its epoch, as in all formats before 7. */
         public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest) {
             this(loadId, mode, epoch, manifestDigest, epoch);
         }
@@ -52,7 +52,7 @@ public sealed interface Change {
             return new Publish(loadId, mode, epoch, manifestDigest, timeMs, true);
         }
 
-        /** Of a rollback: the generation that is to be current again. */
+        /** Returns the target generation of a rollback. */
         public long rollbackTo() {
             try {
                 return Long.parseLong(manifestDigest);
@@ -64,10 +64,10 @@ public sealed interface Change {
     }
 
     /**
-     * One row, written or removed.
+     * A put or delete of one row.
      *
      * @param key stored key
-     * @param value stored value; null: the row is removed
+     * @param value stored value; null for a delete
      */
     @SuppressWarnings("ArrayRecordComponent") // rows are handed from socket to engine without a copy
     record RowChange(byte[] key, byte @Nullable [] value) {}

@@ -3,11 +3,11 @@ package dev.sluice.replica.mutation;
 import dev.sluice.common.Ballot;
 
 /**
- * One step of a partition's history.
+ * One entry in a partition's replicated log.
  *
- * @param decree position, from 1 up without a gap
- * @param ballot under which a primary proposed it first
+ * @param decree position in the log, starting at 1 and without gaps
+ * @param ballot the ballot under which it was first proposed
  * @param timestampUs the primary's wall clock, microseconds since 1970
- * @param change what it does
+ * @param change the payload
  */
 public record Mutation(long decree, Ballot ballot, long timestampUs, Change change) {}

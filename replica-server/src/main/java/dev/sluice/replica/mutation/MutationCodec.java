@@ -17,16 +17,16 @@ import org.apache.thrift.TException;
 import org.apache.thrift.TSerializer;
 import org.apache.thrift.protocol.TBinaryProtocol;
 
-/** Mutations as they are sent between servers and as they stand in a log: Thrift binary protocol in both. */
+/** Serializes mutations with the Thrift binary protocol, for both RPCs and the log. */
 public final class MutationCodec {
-    /** The kind of {@link EpochMark}; members know it since format version 6. */
+    /** The wire kind of {@link EpochMark}, supported since format version 6. */
     private static final int EPOCH_MARK = 1;
 
     private static final TBinaryProtocol.Factory PROTOCOL = new TBinaryProtocol.Factory();
 
     private MutationCodec() {}
 
-    /** The message for a mutation. It shares the arrays of keys and values. */
+    /** Converts a mutation to its Thrift form, sharing the key and value arrays. */
     public static dev.sluice.wire.internal.Mutation toWire(Mutation mutation) {
         var wire = new dev.sluice.wire.internal.Mutation();
         wire.setDecree(mutation.decree());
@@ -36,7 +36,6 @@ public final class MutationCodec {
         return wire;
     }
 
-    /** Messages for mutations, in the same order. */
     public static List<dev.sluice.wire.internal.Mutation> toWire(List<Mutation> mutations) {
         var wires = new ArrayList<dev.sluice.wire.internal.Mutation>(mutations.size());
         for (Mutation mutation : mutations) {
@@ -45,7 +44,7 @@ public final class MutationCodec {
         return wires;
     }
 
-    /** The mutation of a message; {@link IllegalArgumentException} if it is none. */
+    /** Converts a mutation from its Thrift form. Throws {@link IllegalArgumentException} if it is invalid. */
     public static Mutation fromWire(dev.sluice.wire.internal.Mutation wire) {
         return new Mutation(
                 wire.getDecree(),
@@ -54,7 +53,6 @@ public final class MutationCodec {
                 wire.isSetBody() ? change(wire.getBody()) : new Nothing());
     }
 
-    /** The mutations of messages, in the same order. */
     public static List<Mutation> fromWire(List<dev.sluice.wire.internal.Mutation> wires) {
         var mutations = new ArrayList<Mutation>(wires.size());
         for (var wire : wires) {
@@ -63,7 +61,6 @@ public final class MutationCodec {
         return mutations;
     }
 
-    /** The bytes of a mutation. */
     public static byte[] encode(Mutation mutation) {
         try {
             return new TSerializer(PROTOCOL).serialize(toWire(mutation));
@@ -72,12 +69,12 @@ public final class MutationCodec {
         }
     }
 
-    /** The mutation of bytes; {@link IllegalArgumentException} if they are none. */
+    /** Deserializes a mutation. Throws {@link IllegalArgumentException} if the bytes are invalid. */
     public static Mutation decode(byte[] bytes) {
         return decode(bytes, 0, bytes.length);
     }
 
-    /** The mutation of a part of an array; {@link IllegalArgumentException} if it is none. */
+    /** Deserializes a mutation from an array range. Throws {@link IllegalArgumentException} if the bytes are invalid. */
     public static Mutation decode(byte[] bytes, int offset, int length) {
         var wire = new dev.sluice.wire.internal.Mutation();
         try {
@@ -146,7 +143,7 @@ public final class MutationCodec {
         return new Nothing();
     }
 
-    /** The mode with that number on the wire; {@link IllegalArgumentException} if there is none. */
+    /** Returns the load mode for a wire number. Throws {@link IllegalArgumentException} if it is unknown. */
     public static LoadMode mode(int number) {
         LoadMode mode = LoadMode.findByValue(number);
         if (mode == null) {

@@ -1,5 +1,6 @@
 /**
- * What is replicated: mutations, which carry results and never operations.
+ * The unit of replication and its encoding. Mutations carry results, never operations. Read {@link dev.sluice.replica.mutation.Mutation}
+ * first.
  */
 @NullMarked
 package dev.sluice.replica.mutation;

@@ -9,16 +9,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has a partition, as the meta leader says.
+ * The membership of a partition, as assigned by the meta leader.
  *
- * @param ballot version; only grows
+ * @param ballot configuration version; only increases
  * @param primary null if there is none
  * @param secondaries the other members
- * @param signatures of the learners, which the primary teaches and which are no members: another one each time that the leader
- *     makes a node a learner, so that what was said of it before counts no more
- * @param minReplicaCount members that a write needs
- * @param sequence of what the leader says under one ballot; an older one changes nothing
- * @param handOver the primary is to serve no more, and to say so: another is about to take its place
+ * @param signatures by learner; the leader issues a new one each time it makes a node a learner, which invalidates earlier reports about it
+ * @param minReplicaCount minimum number of members for a write
+ * @param sequence orders the leader's directives within one ballot; older directives are ignored
+ * @param handOver the primary must stop serving and report that, because another member is about to replace it
  */
 public record Configuration(
         Ballot ballot,
@@ -28,7 +27,7 @@ public record Configuration(
         int minReplicaCount,
         long sequence,
         boolean handOver) {
-    /** Of a replica that was not told yet. */
+    /** The configuration of a replica that has not received a directive yet. */
     public static final Configuration NONE = new Configuration(Ballot.NONE, null, List.of(), List.of(), 1);
 
     public Configuration {
@@ -36,7 +35,7 @@ public record Configuration(
         signatures = Collections.unmodifiableMap(new LinkedHashMap<>(signatures));
     }
 
-    /** One whose primary is to serve, and whose learners have signature 0. */
+    /** Creates a configuration without a handover, in which all learners have signature 0. */
     public Configuration(
             Ballot ballot,
             @Nullable HostPort primary,
@@ -52,23 +51,23 @@ public record Configuration(
         return signatures;
     }
 
-    /** Taught by the primary; not members. */
+    /** The nodes that are catching up from the primary. They are not members. */
     public List<HostPort> learners() {
         return List.copyOf(signatures.keySet());
     }
 
-    /** True if that node is a learner, and was made one with that signature. */
+    /** True if the node is a learner with the given signature. */
     boolean isLearner(HostPort node, long signature) {
         Long known = signatures.get(node);
         return known != null && known == signature;
     }
 
-    /** The same ballot, and nobody has a part in it as far as this replica is told. */
+    /** Returns a configuration with the same ballot and no members or learners. */
     public Configuration withoutAnyone() {
         return new Configuration(ballot, null, List.of(), Map.of(), minReplicaCount, sequence, false);
     }
 
-    /** The primary, if there is one, and the secondaries. */
+    /** Counts the primary, if any, and the secondaries. */
     public int memberCount() {
         return secondaries.size() + (primary == null ? 0 : 1);
     }

@@ -5,12 +5,12 @@ import dev.sluice.common.HostPort;
 import dev.sluice.replica.mutation.Mutation;
 import java.util.List;
 
-/** What the driver does for a role, in the order in which they come. */
+/** An action that a role asks the driver to perform. Effects are performed in order. */
 public sealed interface Effect {
-    /** Calls the method that belongs to this effect. */
+    /** Dispatches to the handler method for this effect. */
     void performOn(Handler handler);
 
-    /** Appends to the log; {@link Role#onLogWritten} comes back. */
+    /** Appends to the log. Completes with {@link Role#onLogWritten}. */
     record Append(long sequence, List<Mutation> mutations, boolean fsync) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -18,7 +18,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Applies a mutation to the engine, then answers these clients with its decree. */
+    /** Applies a mutation to the engine, then replies to these clients with its decree. */
     record Commit(Mutation mutation, List<Long> tokens) implements Effect {
         public Commit {
             tokens = List.copyOf(tokens);
@@ -31,8 +31,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Evaluates those of the writes that have no rows yet, in order, on the rows as they are once everything committed is
-     * applied, each with the rows of those before it on top; {@link Role#onEvaluated} comes back.
+     * Evaluates the atomic operations among the writes in order, once all committed mutations are applied. Each sees the results of the
+     * preceding writes. Completes with {@link Role#onEvaluated}.
      */
     record Evaluate(List<Write> writes) implements Effect {
         public Evaluate {
@@ -45,7 +45,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Answers a client's write or publish: it was refused, or its end is unknown. */
+    /** Fails a client's write or a publish: it was rejected, or its outcome is unknown. */
     record Refuse(long token, ErrorCode error) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -53,7 +53,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Sends a prepare; {@link Role#onPrepareAnswer} comes back, {@link PrepareAnswer#lost} at the latest. */
+    /** Sends a prepare. Completes with {@link Role#onPrepareAnswer}, with {@link PrepareAnswer#lost} on a timeout or error. */
     record Send(HostPort to, Prepare prepare) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -61,7 +61,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Reads the log for a peer that lags; {@link Role#onLogRead} comes back, with nothing if the log begins later. */
+    /** Reads the log for a lagging peer. Completes with {@link Role#onLogRead}, with no mutations if the log starts later. */
     record ReadLog(HostPort peer, long fromDecree) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -69,7 +69,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Answers a prepare. */
+    /** Replies to a prepare. */
     record Answer(long token, PrepareAnswer answer) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -77,7 +77,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Teaches a learner: see {@link Lesson}. */
+    /** Replies to a learn request: see {@link Lesson}. */
     record Teach(long token, LearnAsk ask, Lesson lesson) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -85,7 +85,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Asks the primary; {@link Role#onLearned} comes back. */
+    /** Sends a learn request to the primary. Completes with {@link Role#onLearned}. */
     record AskToLearn(LearnAsk ask, HostPort primary) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -93,7 +93,7 @@ public sealed interface Effect {
         }
     }
 
-    /** What a primary took over is applied: it serves from here on. */
+    /** Starts serving clients once the new primary has applied the mutations it inherited. */
     record Serve() implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -101,7 +101,7 @@ public sealed interface Effect {
         }
     }
 
-    /** What is reported to the leader has changed. */
+    /** Sends an updated report to the meta leader. */
     record Report() implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -109,7 +109,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Calls {@link Role#onTick} after so long, besides the regular ones. */
+    /** Schedules an extra {@link Role#onTick} after the delay. */
     record Wake(long delayMs) implements Effect {
         @Override
         public void performOn(Handler handler) {
@@ -117,22 +117,22 @@ public sealed interface Effect {
         }
     }
 
-    /** What a primary answers to a learner that asks. */
+    /** How a primary responds to a learn request. */
     enum Lesson {
-        /** Not now: not primary under that ballot, not yet serving, or the asker is no learner. */
+        /** Rejected: this replica is not a serving primary under that ballot, or the requester is not a learner. */
         REFUSE,
-        /** Its rows are of no use or the log begins later: it gets a checkpoint. */
+        /** Send a checkpoint, because the learner's data is unusable or the log starts too late. */
         CHECKPOINT,
         /**
-         * The log from what it has up to the last committed one, as much as fits; {@link Role#onTaught} says how far it
-         * went. A checkpoint instead if the log does not reach back, or publishes what the learner has not staged.
+         * Send as many of the missing committed mutations as fit; {@link Role#onTaught} reports how many. Falls back to a checkpoint if the
+         * log starts too late, or publishes a load that the learner has not staged.
          */
         LOG,
-        /** Prepares bring the rest, from what it has on. */
+        /** The learner receives the remaining mutations as ordinary prepares. */
         PREPARES
     }
 
-    /** The driver's side: one method for each effect. */
+    /** Implemented by the driver, with one method per effect. */
     interface Handler {
         void append(Append effect);
 

@@ -3,9 +3,9 @@ package dev.sluice.replica.replication;
 import java.util.List;
 
 /**
- * Cannot go on, says why, and gives way to a learner. It becomes one itself when it is told to, from a checkpoint.
+ * The role of a failed replica. It reports the cause, and recovers from a checkpoint if the leader makes it a learner.
  *
- * @param damaged what it has committed is all there but for some rows that cannot be read: it goes on if nobody else has them
+ * @param damaged it has all committed mutations, but some rows are unreadable; it resumes as primary if it is the only member
  */
 record Failed(Local local, Configuration configuration, String message, boolean damaged) implements Role {
     static Step because(Local local, Configuration configuration, String message) {

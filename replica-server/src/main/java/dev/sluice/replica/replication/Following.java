@@ -9,11 +9,11 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Takes a primary's prepares: what secondaries and learners have in common.
+ * Processes a primary's prepares, for both secondaries and learners.
  *
- * <p>{@code matched} is the decree up to which the own history is known to be the primary's. What is prepared behind it came
- * from an earlier primary: it is kept as long as nothing contradicts it (it may have been acknowledged), and is replaced from
- * the first mutation on that differs. Only matched mutations are committed.
+ * <p>{@code matched} is the decree up to which the local history is known to equal the primary's. Mutations prepared after it came from an
+ * earlier primary and may have been acknowledged, so they are kept until a conflicting mutation arrives, and replaced from there. Only
+ * matched mutations are committed.
  */
 final class Following {
     private final Local local;
@@ -31,13 +31,13 @@ final class Following {
         return matched;
     }
 
-    /** Another primary, or one that may have been another in between: nothing is known to be common but what is committed. */
+    /** Called when the primary has or may have changed: only committed mutations are still known to match. */
     void forgetMatched() {
         matched = local.history().committed();
         commitTarget = matched;
     }
 
-    /** Takes the mutations and the commit point; answers now or when all is in the log. */
+    /** Accepts the mutations and the commit point. The reply is deferred until everything is written to the log. */
     List<Effect> take(long token, Prepare prepare, Ballot ballot) {
         History history = local.history();
         List<Effect> effects = new ArrayList<>();
@@ -91,7 +91,7 @@ final class Following {
         return effects;
     }
 
-    /** Answers what still waits: the role ends, or another primary took over. */
+    /** Rejects the pending prepares when the role ends or the primary changes. */
     List<Effect> end(Ballot ballot) {
         List<Effect> effects = new ArrayList<>();
         for (Waiting left : waiting) {

@@ -11,11 +11,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mutations of one replica: what is prepared, what is in the log for sure, what is committed. Outlives changes of role.
+ * Tracks which mutations of a replica are prepared, written to the log and committed. Survives role changes.
  *
- * <p>Everything prepared and not committed is in memory, and of the committed ones the last few, for peers that lag.
- * Decree, ballot and time of the first proposal name a mutation for good: two replicas that hold the same three hold the same
- * change, also if a primary lost its last proposals in a crash and goes on under its ballot.
+ * <p>All uncommitted mutations stay in memory, as do the latest committed ones, for lagging peers. Decree, ballot and proposal timestamp
+ * identify a mutation uniquely, even if a primary lost its last proposals in a crash and continued under the same ballot.
  */
 public final class History {
     private final Limits limits;
@@ -30,11 +29,11 @@ public final class History {
     private long messageId;
 
     /**
-     * A replica as it was found on disk.
+     * Creates the history of a replica recovered from disk.
      *
      * @param committed decree of the last committed mutation, applied to the engine
-     * @param uncommitted mutations behind it, in order and without a gap
-     * @param learnId where ids of learning rounds begin; above those of earlier runs of this process
+     * @param uncommitted the mutations after it, in order and without gaps
+     * @param learnId initial id for learn requests; must exceed the ids used by earlier incarnations
      */
     public History(Limits limits, long committed, List<Mutation> uncommitted, long learnId) {
         this.limits = limits;
@@ -57,12 +56,12 @@ public final class History {
         return prepared;
     }
 
-    /** Decree up to which everything is in the log, as far as is known. */
+    /** Decree up to which log writes are known to have completed. */
     public long written() {
         return written;
     }
 
-    /** Number of the last append: with {@link #onWritten} of it, everything appended so far is in the log. */
+    /** Sequence number of the last append. Once {@link #onWritten} reports it, all appends so far are in the log. */
     long lastAppend() {
         return appendSequence;
     }
@@ -84,7 +83,7 @@ public final class History {
         return tail.isEmpty() ? prepared + 1 : tail.firstKey();
     }
 
-    /** The mutation of a decree, null if it is not in memory. */
+    /** Returns the mutation with the decree, or null if it is not in memory. */
     public @Nullable Mutation find(long decree) {
         return tail.get(decree);
     }
@@ -104,7 +103,7 @@ public final class History {
         return own != null && own.ballot().equals(mutation.ballot()) && own.timestampUs() == mutation.timestampUs();
     }
 
-    /** True if a mutation behind that decree publishes another load than this one. */
+    /** True if a mutation after the decree publishes a load other than the given one. */
     boolean publishesBehind(long decree, long loadId) {
         return tail.tailMap(decree, false).values().stream()
                 .anyMatch(
@@ -120,7 +119,7 @@ public final class History {
                 .findFirst();
     }
 
-    /** Mutations in memory from a decree on, about that many bytes, at least one if there is one. */
+    /** Returns up to about {@code bytesMax} of in-memory mutations starting at the decree; at least one, if any exists. */
     List<Mutation> slice(long fromDecree, long bytesMax) {
         List<Mutation> slice = new ArrayList<>();
         long bytes = 0;
@@ -135,10 +134,7 @@ public final class History {
         return slice;
     }
 
-    /**
-     * Prepares mutations: the first follows the last one, or replaces it and all behind it. A committed one is never
-     * replaced.
-     */
+    /** Prepares mutations, which either extend the history or replace its tail. Committed mutations are never replaced. */
     Effect append(List<Mutation> mutations) {
         long first = mutations.get(0).decree();
         if (first <= committed || first > prepared + 1) {
@@ -155,13 +151,13 @@ public final class History {
         return new Effect.Append(appendSequence, List.copyOf(mutations), fsync);
     }
 
-    /** An append, and with it all before, is in the log. */
+    /** Records that this append and all earlier ones are in the log. */
     void onWritten(long sequence) {
         long last = written;
         while (!appends.isEmpty() && appends.peekFirst().sequence() <= sequence) {
             last = appends.removeFirst().lastDecree();
         }
-        // What a later append replaces counts only once that one is written.
+        // Decrees that a pending append replaces do not count as written yet.
         written = last;
         for (Appended later : appends) {
             written = Math.min(written, later.firstDecree() - 1);
@@ -169,7 +165,7 @@ public final class History {
         written = Math.min(written, prepared);
     }
 
-    /** Commits up to a decree that is prepared. */
+    /** Commits up to the given prepared decree, and returns the newly committed mutations. */
     List<Mutation> commitTo(long decree) {
         List<Mutation> now = new ArrayList<>();
         while (committed < decree) {
@@ -187,7 +183,7 @@ public final class History {
         return now;
     }
 
-    /** A checkpoint replaced everything. */
+    /** Resets the history after a checkpoint was installed. */
     void restartAt(long decree) {
         tail.clear();
         appends.clear();
@@ -197,7 +193,7 @@ public final class History {
         written = decree;
     }
 
-    /** Bytes of keys and values. */
+    /** Estimated size: keys and values plus a fixed overhead. */
     static long bytesOf(Mutation mutation) {
         if (!(mutation.change() instanceof Change.Rows rows)) {
             return 64;
@@ -222,7 +218,7 @@ public final class History {
 
     private record Appended(long sequence, long firstDecree, long lastDecree) {}
 
-    /** True if one behind that decree publishes the load, or may do so: it is not in memory any more. */
+    /** True if a mutation after the decree publishes the load, or is no longer in memory and so might. */
     public boolean mayPublishBehind(long decree, long loadId) {
         for (long next = decree + 1; next <= prepared(); next++) {
             Mutation mutation = find(next);
@@ -235,8 +231,8 @@ public final class History {
     }
 
     /**
-     * The newest epoch that a mutation behind that decree ends; 0 if none does, {@link Long#MAX_VALUE} if one is not in memory any
-     * more and may.
+     * Returns the newest epoch ended by a mutation after the decree: 0 if there is none, {@link Long#MAX_VALUE} if one of those mutations
+     * is no longer in memory.
      */
     public long epochBehind(long decree) {
         long newest = 0;

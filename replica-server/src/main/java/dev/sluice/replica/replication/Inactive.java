@@ -3,7 +3,7 @@ package dev.sluice.replica.replication;
 import dev.sluice.common.Ballot;
 import dev.sluice.replica.replication.PrepareAnswer.Outcome;
 
-/** Holds data and has no part in a group: not told yet, or no longer a member. */
+/** The role of a replica that holds data but is not in the group: it has no directive yet, or was removed. */
 record Inactive(Local local, Configuration configuration) implements Role {
     @Override
     public RoleName name() {

@@ -3,12 +3,12 @@ package dev.sluice.replica.replication;
 import dev.sluice.replica.mutation.Mutation;
 import java.util.List;
 
-/** What came of asking to learn. */
+/** The result of a learn request. */
 public sealed interface LearnAnswer {
     /**
-     * Committed mutations that follow what the learner has.
+     * Committed mutations that follow the learner's last one.
      *
-     * @param firstPrepareDecree where the primary's prepares begin; 0: ask again for more
+     * @param firstPrepareDecree where the primary's prepares start; 0 if the learner must request more
      */
     record Log(List<Mutation> mutations, long firstPrepareDecree) implements LearnAnswer {
         public Log {
@@ -16,9 +16,9 @@ public sealed interface LearnAnswer {
         }
     }
 
-    /** A checkpoint of the primary took the place of engine and log. */
+    /** A checkpoint from the primary has replaced the engine and the log. */
     record Installed(long decree) implements LearnAnswer {}
 
-    /** It did not work. */
+    /** The request failed. */
     record Failed(String message) implements LearnAnswer {}
 }

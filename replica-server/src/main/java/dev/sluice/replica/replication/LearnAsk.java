@@ -4,13 +4,13 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
 
 /**
- * A learner asks its primary for what it lacks.
+ * A learner's request to its primary for missing data.
  *
- * @param signature under which the leader made it a learner
- * @param learnId the learner's; grows
- * @param lastCommitted what the learner has
- * @param needsCheckpoint its rows are of no use
- * @param stagedLoadId the load whose files it has staged, 0 for none
+ * @param signature issued by the leader when it made the node a learner
+ * @param learnId increasing request id, chosen by the learner
+ * @param lastCommitted the learner's last committed decree
+ * @param needsCheckpoint the learner's data is unusable
+ * @param stagedLoadId the load whose files the learner has staged, 0 for none
  */
 public record LearnAsk(
         HostPort learner,

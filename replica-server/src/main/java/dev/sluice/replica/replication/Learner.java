@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches up and is not a member yet. It asks its primary, takes the log or a checkpoint, asks again, and follows the
- * prepares once the primary sends them. An empty disk and a missed hour differ only in what the primary answers.
+ * The role of a replica that is catching up and is not a member yet. It requests log batches or a checkpoint until the primary switches it
+ * to prepares. A new replica and a lagging one differ only in the primary's response.
  */
 final class Learner implements Role {
     private static final long RETRY_MS = 300;
@@ -37,9 +37,8 @@ final class Learner implements Role {
     }
 
     static Step begin(Local local, Configuration wanted, boolean needsCheckpoint, long nowMs, String why) {
-        // The uncommitted tail stays until the primary's mutations replace it: it may hold acknowledged writes, and a
-        // later election
-        // may need them.
+        // Keep the uncommitted tail until the primary's mutations replace it: it may hold acknowledged writes that a
+        // later election needs.
         Learner learner = new Learner(local, wanted, new Following(local), needsCheckpoint);
         List<Effect> effects = new ArrayList<>();
         effects.add(new Effect.Report());
@@ -93,7 +92,7 @@ final class Learner implements Role {
                     "caught up at " + following.matched() + ", ballot " + wanted.ballot());
         }
         if ((self || wanted.secondaries().contains(local.self())) && needsCheckpoint) {
-            // It was reported as caught up, and could not apply what it had since then.
+            // The learner was reported as caught up, but has since failed to apply a mutation.
             return Failed.because(local, wanted, "made a member, and needs a checkpoint")
                     .after(following.end(wanted.ballot()));
         }
@@ -130,7 +129,7 @@ final class Learner implements Role {
         }
         heardAtMs = nowMs;
         if (!followsPrepares) {
-            // The prepare was faster than the answer that announces it.
+            // The prepare overtook the learn response that announces it.
             return Step.stay(this, new Effect.Answer(token, following.answer(prepare.messageId(), Outcome.GAP, known)));
         }
         return new Step(this, following.take(token, prepare, prepare.ballot()), "");
@@ -176,7 +175,7 @@ final class Learner implements Role {
         long last = mutations.get(mutations.size() - 1).decree();
         Prepare prepare = new Prepare(0, configuration.ballot(), local.self(), mutations, last, true, learnId, 0);
         askWhenWritten = !followsPrepares;
-        // The same path as a prepare, whose answer nobody waits for.
+        // Process the mutations as a prepare, and discard the reply.
         List<Effect> effects = new ArrayList<>();
         for (Effect effect : following.take(NO_TOKEN, prepare, configuration.ballot())) {
             if (!(effect instanceof Effect.Answer)) {
@@ -189,7 +188,7 @@ final class Learner implements Role {
         return new Step(this, effects, "");
     }
 
-    /** The token of prepares that came by learning. */
+    /** Token of the synthetic prepares built from learn responses. */
     private static final long NO_TOKEN = Long.MIN_VALUE;
 
     @Override
@@ -207,7 +206,7 @@ final class Learner implements Role {
         return new Step(this, effects, "");
     }
 
-    /** A learner that cannot apply what it learned starts anew, from a checkpoint. */
+    /** A learner that cannot apply a mutation starts over from a checkpoint. */
     @Override
     public Step onFailure(String failure, long nowMs) {
         needsCheckpoint = true;
@@ -233,8 +232,8 @@ final class Learner implements Role {
 
     private Effect ask(long nowMs) {
         learnId = local.history().nextLearnId();
-        // The primary may have been restarted under its ballot: what was taken from it before is no longer known to be
-        // its.
+        // The primary may have restarted under the same ballot, so uncommitted mutations may no longer match its
+        // history.
         following.forgetMatched();
         asking = true;
         followsPrepares = false;

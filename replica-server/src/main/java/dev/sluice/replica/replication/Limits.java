@@ -1,16 +1,16 @@
 package dev.sluice.replica.replication;
 
 /**
- * The bounds that replication keeps.
+ * Replication limits.
  *
- * @param roundsOutstandingMax mutations proposed and not committed ({@code staleness_for_commit})
- * @param roundBytesMax keys and values that one mutation gathers from waiting writes; a single larger write goes alone
- * @param writesWaitingMax client writes waiting for a round; more are refused
- * @param prepareTimeoutMs a member that does not answer for so long is unreachable
- * @param prepareBytesMax about how much one prepare message carries
- * @param preparesInFlightMax prepare messages sent to one peer and not answered
- * @param retainedMutationsMax committed mutations kept in memory for peers that lag
- * @param retainedBytesMax bytes of them
+ * @param roundsOutstandingMax maximum number of proposed but uncommitted mutations ({@code staleness_for_commit})
+ * @param roundBytesMax maximum bytes of writes batched into one mutation; a larger write gets its own mutation
+ * @param writesWaitingMax maximum number of queued client writes; further writes are rejected
+ * @param prepareTimeoutMs time without a reply after which a member is unreachable
+ * @param prepareBytesMax approximate maximum size of a prepare message
+ * @param preparesInFlightMax maximum number of unanswered prepares per peer
+ * @param retainedMutationsMax maximum number of committed mutations kept in memory for lagging peers
+ * @param retainedBytesMax maximum size of those mutations
  */
 public record Limits(
         int roundsOutstandingMax,
@@ -21,7 +21,7 @@ public record Limits(
         int preparesInFlightMax,
         int retainedMutationsMax,
         long retainedBytesMax) {
-    /** What a server uses unless its options say otherwise. */
+    /** The defaults, which server options can override. */
     public static final Limits DEFAULT = new Limits(20, 1 << 20, 20_000, 3_000, 1 << 20, 8, 256, 256 << 10);
 
     public Limits withRounds(int roundsOutstanding, long timeoutMs) {

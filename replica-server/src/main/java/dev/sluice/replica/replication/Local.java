@@ -2,5 +2,5 @@ package dev.sluice.replica.replication;
 
 import dev.sluice.common.HostPort;
 
-/** What all roles of one replica share: who it is, what it holds, and its bounds. */
+/** The state shared by all roles of one replica: its address, history and limits. */
 record Local(HostPort self, History history, Limits limits) {}

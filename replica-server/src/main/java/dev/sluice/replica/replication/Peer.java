@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A member or learner, as its primary sees it: what it has, what is under way, and whether it answers. */
+/** The primary's view of a secondary or learner: replication progress, prepares in flight and reachability. */
 final class Peer {
     private static final long RETRY_MS = 50;
     private static final long BEAT_MS = 500;
-    /** A group in which nothing happens: the primary asks its members whether they see it as it does. */
+    /** Interval of the empty prepares with which an idle primary checks that its members agree on the configuration. */
     private static final long GROUP_CHECK_MS = 10_000;
 
     private final HostPort node;
-    /** 0: a member. */
+    /** 0 for a member. */
     private final long learnId;
-    /** Under which a learner asked. */
+    /** The signature in the learner's request. */
     private final long signature;
 
     private final Map<Long, Long> inFlight = new LinkedHashMap<>();
@@ -54,8 +54,8 @@ final class Peer {
     }
 
     /**
-     * What an earlier one that counted has acknowledged, the learner has still, and it counts on. Of what it is taught it has
-     * nothing before it says so: the lesson is on its way, and the word of a learner that caught up may be faster.
+     * Creates the peer for a learner. If the earlier peer counted for commits, this one does too and keeps its acknowledged decree.
+     * Mutations in the learn response count only once acknowledged: the report that the learner caught up may overtake that response.
      */
     static Peer learner(LearnAsk ask, long next, @Nullable Peer earlier) {
         boolean countsOn = earlier != null && earlier.counted;
@@ -64,7 +64,7 @@ final class Peer {
         return new Peer(ask.learner(), ask.learnId(), ask.signature(), next, acked, countsOn);
     }
 
-    /** The same node, now a member: what it has stays known. */
+    /** Returns this learner as a member, keeping its acknowledged decree. */
     Peer promoted() {
         return new Peer(node, 0, 0, acked + 1, acked, true);
     }
@@ -81,13 +81,13 @@ final class Peer {
         return signature;
     }
 
-    /** The learner asks anew, and takes no prepares until it is taught. */
+    /** Suspends prepares while the learner's new learn request is being served. */
     void onAskedAnew() {
         learnsAnew = true;
         inFlight.clear();
     }
 
-    /** A member that answered as one, and does so still. */
+    /** True for a member whose last reply was successful and that is still reachable. */
     boolean isInRole() {
         return isMember() && answered && !isUnreachable();
     }
@@ -97,8 +97,8 @@ final class Peer {
     }
 
     /**
-     * Nothing is committed without it: a member, or a learner that was reported as caught up. Such a learner may be made a
-     * member at any time, so it counts until the leader says under another signature, or not at all, that it learns.
+     * True if commits need this peer's acknowledgement: a member, or a learner reported as caught up. Such a learner may be promoted at any
+     * time, so it counts until the leader removes it or changes its signature.
      */
     boolean isCounted() {
         return counted;
@@ -112,7 +112,7 @@ final class Peer {
         return unreachable || withoutLog;
     }
 
-    /** A learner that has all that is committed counts from here on, so that it can become a member at any time. */
+    /** Starts counting a learner that has all committed mutations, so that it can be promoted safely. True if that changed. */
     boolean countIfCaughtUp(long committed) {
         if (counted || acked < committed) {
             return false;
@@ -121,12 +121,12 @@ final class Peer {
         return true;
     }
 
-    /** What it takes has to be written, and its disk is nearly full. */
+    /** True if commits depend on this peer and its disk is nearly full. */
     boolean isNearlyFull() {
         return counted && nearlyFull && !isUnreachable();
     }
 
-    /** What to send now. */
+    /** Returns the prepares and log reads that are due. */
     List<Effect> send(Sender sender, long nowMs) {
         List<Effect> effects = new ArrayList<>();
         History history = sender.history();
@@ -151,7 +151,7 @@ final class Peer {
         return effects;
     }
 
-    /** The log's answer to {@link Effect.ReadLog}. */
+    /** Handles the result of {@link Effect.ReadLog}. */
     List<Effect> onLogRead(Sender sender, long fromDecree, List<Mutation> mutations, long nowMs) {
         if (!readingLog || fromDecree != next) {
             return List.of();
@@ -165,7 +165,7 @@ final class Peer {
         return List.of(message(sender, mutations, nowMs));
     }
 
-    /** Returns false if the peer is to be let go: a learner that is none any more. */
+    /** Returns false if the peer should be dropped because it is no longer a learner. */
     boolean onAnswer(PrepareAnswer answer, long nowMs) {
         if (inFlight.remove(answer.messageId()) == null) {
             return true;
@@ -199,7 +199,7 @@ final class Peer {
         return counted || answer.outcome() != Outcome.NOT_IN_ROLE;
     }
 
-    /** Notes who does not answer; true if that changed. */
+    /** Marks the peer unreachable after the prepare timeout. Returns true if it just became unreachable. */
     boolean checkReachable(Sender sender, long nowMs) {
         boolean owes = acked < sender.history().prepared() || !inFlight.isEmpty();
         if (!owes) {
@@ -217,8 +217,8 @@ final class Peer {
     }
 
     /**
-     * Asks for a tick at the end of the pause after an error, once per pause. Every tick comes here again, so with two paused
-     * peers repeated requests would multiply.
+     * Requests a tick at the end of the retry delay, once per delay. Every tick calls this again, so with two delayed peers repeated
+     * requests would multiply.
      */
     List<Effect> wakeForRetry(long nowMs) {
         if (notBeforeMs <= nowMs || notBeforeMs == wakeAtMs) {
@@ -233,8 +233,8 @@ final class Peer {
     }
 
     /**
-     * Learners hear of the primary all the time; a member until it has applied all that is committed, and then rarely. One whose
-     * disk is nearly full has to say when there is room.
+     * Heartbeats are frequent for learners, for members behind the commit point, and for members with a nearly full disk, which must report
+     * when space is available again. Otherwise they are rare.
      */
     private boolean beatIsDue(long committed, long nowMs) {
         long beatMs = !isMember() || nearlyFull || commitAcked < committed ? BEAT_MS : GROUP_CHECK_MS;
@@ -264,7 +264,7 @@ final class Peer {
         return new Effect.Send(node, prepare);
     }
 
-    /** The primary, as its peers need it. */
+    /** The primary's state that a peer needs to build prepares. */
     interface Sender {
         HostPort self();
 
@@ -278,7 +278,7 @@ final class Peer {
 
         long nextMessageId();
 
-        /** The commit point is to go out now, also without mutations. */
+        /** True if the commit point should be sent now, even without mutations. */
         boolean wantsCommitPoint();
     }
 }

@@ -26,7 +26,7 @@ final class Peers {
         return byNode.get(node);
     }
 
-    /** Returns the one in whose place this is. */
+    /** Returns the replaced peer, if any. */
     @Nullable
     Peer put(HostPort node, Peer peer) {
         return byNode.put(node, peer);
@@ -36,7 +36,7 @@ final class Peers {
         byNode.remove(node);
     }
 
-    /** Members are there from now on; learners come when they ask, and go when they are none any more. */
+    /** Adds new members and drops obsolete peers. Learners are added only when they send a learn request. */
     void configure(Configuration wanted, long committed) {
         for (HostPort member : wanted.secondaries()) {
             Peer known = byNode.get(member);
@@ -52,7 +52,7 @@ final class Peers {
                         : !wanted.isLearner(peer.node(), peer.signature()));
     }
 
-    /** Up to which decree all have it without whom nothing is committed, and the log here, which is written so far. */
+    /** Returns the highest decree that is written locally and acknowledged by every peer that counts for commits. */
     long everybodyHas(long written) {
         long everybody = written;
         for (Peer peer : byNode.values()) {
@@ -67,7 +67,7 @@ final class Peers {
         return byNode.values().stream().anyMatch(Peer::isNearlyFull);
     }
 
-    /** True if another member could go on with all that is committed. */
+    /** True if another healthy member has all committed mutations. */
     boolean isAnyInRoleWith(long committed) {
         return byNode.values().stream().anyMatch(peer -> peer.isInRole() && peer.acked() >= committed);
     }
@@ -79,7 +79,7 @@ final class Peers {
                 .toList();
     }
 
-    /** How those stand that are to learn. */
+    /** Returns the status of each configured learner. */
     List<LearnerStatus> learners(Configuration configuration) {
         List<LearnerStatus> learners = new ArrayList<>();
         for (HostPort node : configuration.learners()) {

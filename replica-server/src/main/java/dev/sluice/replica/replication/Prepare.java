@@ -6,16 +6,15 @@ import dev.sluice.replica.mutation.Mutation;
 import java.util.List;
 
 /**
- * A primary to one of its group.
+ * A replication message from a primary to a secondary or learner.
  *
- * @param messageId names it in the answer; nothing else looks at it
- * @param ballot of the primary's configuration
- * @param mutations in decree order without a gap; may be empty: the commit point alone
- * @param lastCommitted all up to here are committed
+ * @param messageId used only to match the reply
+ * @param ballot the ballot of the primary's configuration
+ * @param mutations in decree order without gaps; empty if only the commit point is sent
+ * @param lastCommitted the commit point
  * @param toLearner the receiver is not a member
- * @param learnId with {@code toLearner}: of the learning round that it belongs to
- * @param firstOfBallot first decree that the primary proposed itself: what a member holds from there on of other primaries
- *     is void
+ * @param learnId with {@code toLearner}: the learn request that this prepare continues
+ * @param firstOfBallot first decree that this primary proposed; other primaries' mutations from there on are obsolete
  */
 public record Prepare(
         long messageId,

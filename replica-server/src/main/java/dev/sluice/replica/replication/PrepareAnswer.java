@@ -3,31 +3,31 @@ package dev.sluice.replica.replication;
 import dev.sluice.common.Ballot;
 
 /**
- * How a prepare ended.
+ * The reply to a prepare.
  *
- * @param messageId of the prepare
- * @param ballot of the answering replica
- * @param lastPrepared up to here its log is the primary's
- * @param lastCommitted what it has applied
+ * @param messageId the id of the prepare
+ * @param ballot the ballot of the replying replica
+ * @param lastPrepared decree up to which its log matches the primary's
+ * @param lastCommitted its last committed decree
  */
 public record PrepareAnswer(long messageId, Outcome outcome, Ballot ballot, long lastPrepared, long lastCommitted) {
-    /** The ways in which it can end. */
+    /** The result of a prepare. */
     public enum Outcome {
-        /** All is in the log. */
+        /** All mutations are in the log. */
         OK,
-        /** The same, but the disk is nearly full: it wants no more of clients for now. */
+        /** Like {@code OK}, but the disk is nearly full, so the primary should reject client writes. */
         OK_NEARLY_FULL,
-        /** The mutations do not follow {@link #lastPrepared}: send from there. */
+        /** The mutations do not follow {@link #lastPrepared}; the primary must resend from there. */
         GAP,
-        /** The replica is not in that role, or not told yet. */
+        /** The replica is not in the expected role, or has not received its directive yet. */
         NOT_IN_ROLE,
         /** The replica knows a newer ballot. */
         OLD_BALLOT,
-        /** No answer, or an error below: it may have been carried out. */
+        /** Timeout or transport error; the prepare may or may not have been processed. */
         LOST
     }
 
-    /** Nothing came back. */
+    /** The result of a prepare that got no reply. */
     public static PrepareAnswer lost(long messageId) {
         return new PrepareAnswer(messageId, Outcome.LOST, Ballot.NONE, 0, 0);
     }

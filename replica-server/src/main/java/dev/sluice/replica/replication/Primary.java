@@ -10,15 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The only one that proposes. It first commits all that it has prepared, with one mutation of its own behind it, then serves.
+ * The only role that proposes mutations. It starts serving once it has committed the inherited mutations and a no-op of its own.
  *
- * <p>An atomic operation is evaluated once, when all before it is applied; writes behind it wait and go with it.
+ * <p>An atomic operation is evaluated once, after all earlier mutations are applied. Later writes wait and are batched with it.
  *
- * <p>A mutation is committed once every member has it, and every learner that was reported as caught up: such a learner may
- * be a member already, without this primary knowing.
+ * <p>A mutation is committed once every member has it, and every learner reported as caught up: such a learner may already have been
+ * promoted without this primary knowing.
  *
- * <p>One that is asked to hand over takes nothing new, ends what it has proposed, and says so. Until the leader says
- * otherwise it never serves again under that ballot: another may be primary by then.
+ * <p>During a handover the primary rejects new writes, commits the outstanding ones and reports completion. It does not serve again under
+ * that ballot unless the leader cancels the handover, because another member may be primary by then.
  */
 final class Primary implements Role, Peer.Sender {
     private static final long COMMIT_POINT_DELAY_MS = 10;
@@ -28,9 +28,9 @@ final class Primary implements Role, Peer.Sender {
     private final Proposals proposals;
     private final long firstOfBallot;
     private Configuration configuration;
-    /** All that it took over is committed. */
+    /** All inherited mutations are committed. */
     private boolean serving;
-    /** Asked to hand over, it has ended what it had proposed. */
+    /** A handover was requested and all outstanding proposals are committed. */
     private boolean handedOver;
 
     private String damage = "";
@@ -58,7 +58,7 @@ final class Primary implements Role, Peer.Sender {
                 primary, effects, "ballot " + wanted.ballot() + ", takes over " + uncommitted + " prepared mutations");
     }
 
-    /** The last with the data; some of it cannot be read. */
+    /** Becomes primary despite unreadable rows, because no other replica has the data. */
     static Step takeOverDamaged(Local local, Configuration wanted, String damage, long nowMs) {
         Step step = takeOver(local, wanted, nowMs);
         if (step.next() instanceof Primary primary) {
@@ -98,7 +98,7 @@ final class Primary implements Role, Peer.Sender {
             return Succession.of(local, wanted, false, nowMs).after(proposals.refuseAll());
         }
         if (configuration.ballot().next().isOlderThan(wanted.ballot())) {
-            // Another may have been primary in between: what peers are known to have is void.
+            // There may have been another primary in between, so the recorded progress of the peers is invalid.
             return takeOver(local, wanted, nowMs).after(proposals.refuseAll());
         }
         boolean told = !wanted.ballot().equals(configuration.ballot());
@@ -168,7 +168,8 @@ final class Primary implements Role, Peer.Sender {
         if (!known.isOlderThan(prepare.ballot()) || prepare.toLearner()) {
             return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.history())));
         }
-        // Only the leader makes ballots: another primary under a newer one means that this one is deposed, as a member.
+        // Only the leader issues ballots, so a prepare with a newer ballot means that this primary was demoted to
+        // secondary.
         Configuration heard = new Configuration(
                 prepare.ballot(), prepare.primary(), List.of(local.self()), List.of(), configuration.minReplicaCount());
         Secondary secondary = new Secondary(local, heard, new Following(local));
@@ -231,7 +232,7 @@ final class Primary implements Role, Peer.Sender {
         if (refused) {
             return Step.stay(this, new Effect.Teach(token, ask, Effect.Lesson.REFUSE));
         }
-        // A learner that asks anew has left what it was taught before; one that counted does so on.
+        // A new learn request supersedes the previous one, but a learner that counts for commits keeps counting.
         Peer earlier = peers.find(ask.learner());
         if (earlier != null && earlier.isCounted()) {
             earlier.onAskedAnew();
@@ -263,7 +264,7 @@ final class Primary implements Role, Peer.Sender {
         Peer earlier = peers.put(ask.learner(), Peer.learner(ask, lastDecree + 1, peers.find(ask.learner())));
         List<Effect> effects = new ArrayList<>(goOn(nowMs));
         if (earlier != null && earlier.isCounted()) {
-            // It has caught up at once, which the last report may have denied.
+            // The learner is caught up immediately, and the last report may have said otherwise.
             effects.add(new Effect.Report());
         }
         return new Step(this, effects, "");
@@ -281,7 +282,7 @@ final class Primary implements Role, Peer.Sender {
         return hasHeir() ? onFailure(message, nowMs) : Step.stay(this);
     }
 
-    /** What can still be read is all that there is: it stays until another member is seen to have the data. */
+    /** A corrupt primary keeps serving its readable rows until another member is known to have the data. */
     @Override
     public Step onDamage(String message, long nowMs) {
         damage = message;
@@ -308,7 +309,7 @@ final class Primary implements Role, Peer.Sender {
         return new Step(this, effects, "");
     }
 
-    /** Proposes what waits, commits what all have, sends what is due: every event ends here. */
+    /** Commits acknowledged mutations, proposes queued writes and sends due prepares. Runs at the end of event handling. */
     private List<Effect> goOn(long nowMs) {
         List<Effect> effects = new ArrayList<>();
         commit(effects, nowMs);

@@ -16,23 +16,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients, loads and epochs want to have in the log, in the order in which it came: it waits, is evaluated if it has to be, and goes into
- * mutations. Whoever asked for it hears what came of it.
+ * The primary's FIFO queue of client writes, publishes and epoch marks. It has atomic operations evaluated, batches writes into mutations,
+ * and tracks which requests await each mutation.
  */
 final class Proposals {
-    /** So many atomic operations are evaluated in one go: each may read a disk. */
+    /** Maximum batch size for evaluation, because each atomic operation may read from disk. */
     private static final int EVALUATED_MAX = 200;
 
     private final Local local;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
-    /** Who asked for what is proposed and not committed, by decree. */
+    /** Request tokens of the proposed but uncommitted mutations, by decree. */
     private final Map<Long, List<Long>> proposed = new TreeMap<>();
-    /** A round with atomic operations in it, while they are evaluated: nothing is proposed until it is. */
+    /** The batch whose atomic operations are being evaluated. Nothing else is proposed meanwhile. */
     private List<Write> evaluating = List.of();
 
     private long lastTimestampUs;
 
-    /** A client's write or a mark, to be proposed in its turn: exactly one of the two is there. */
+    /** A queued request. Exactly one of {@code write} and {@code mark} is set. */
     private record Waiting(
             long token, @Nullable Write write, @Nullable Mark mark) {
         boolean isEvaluated() {
@@ -57,7 +57,7 @@ final class Proposals {
         lastTimestampUs = Math.max(lastTimestampUs, timestampUs);
     }
 
-    /** Writes that came before it stand before it in the log. */
+    /** Queues a mark. Writes queued earlier precede it in the log. */
     void add(long token, Mark mark, long timestampUs) {
         waiting.addLast(new Waiting(token, null, mark));
         lastTimestampUs = Math.max(lastTimestampUs, timestampUs);
@@ -74,13 +74,13 @@ final class Proposals {
         return propose(writes, ballot);
     }
 
-    /** Returns who asked for what is in that mutation. */
+    /** Returns the request tokens of the committed mutation. */
     List<Long> onCommitted(long decree) {
         List<Long> writers = proposed.remove(decree);
         return writers == null ? List.of() : writers;
     }
 
-    /** Proposes as much as may be under way, and asks for what has to be evaluated first. */
+    /** Proposes up to the limit of outstanding mutations, and requests evaluation where needed. */
     List<Effect> propose(Ballot ballot) {
         List<Effect> effects = new ArrayList<>();
         History history = local.history();
@@ -103,7 +103,7 @@ final class Proposals {
         return effects;
     }
 
-    /** The writes that one mutation gathers: those up to the next atomic operation, or with them. */
+    /** Dequeues the writes for one mutation. Stops at the next atomic operation unless {@code withAtomic} is set. */
     private List<Write> takeRound(boolean withAtomic) {
         List<Write> round = new ArrayList<>();
         long bytes = 0;
@@ -140,11 +140,11 @@ final class Proposals {
         return local.history().append(List.of(new Mutation(decree, ballot, lastTimestampUs, change)));
     }
 
-    /** The primary is none any more. */
+    /** Fails all requests when the primary steps down. */
     List<Effect> refuseAll() {
         List<Effect> effects = new ArrayList<>();
         for (List<Long> writers : proposed.values()) {
-            // Whether these take effect is for the next primary to say.
+            // The next primary determines whether these take effect.
             writers.forEach(token -> effects.add(new Effect.Refuse(token, ErrorCode.ERR_INVALID_STATE)));
         }
         proposed.clear();
@@ -152,7 +152,7 @@ final class Proposals {
         return effects;
     }
 
-    /** What is not proposed yet has no effect, also if it is being evaluated. */
+    /** Fails the requests that are not proposed yet, including those being evaluated. They never take effect. */
     List<Effect> refuseWaiting() {
         List<Effect> effects = new ArrayList<>();
         evaluating.forEach(write -> effects.add(new Effect.Refuse(write.token(), ErrorCode.ERR_INVALID_STATE)));

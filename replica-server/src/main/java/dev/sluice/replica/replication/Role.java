@@ -7,11 +7,9 @@ import dev.sluice.replica.mutation.Mutation;
 import java.util.List;
 
 /**
- * What a replica is for its partition. Events are methods, so that a new role or event does not compile until every case
- * has been thought about.
+ * The replication state machine of a replica in one role. Each event is a method; those without a default must be handled by every role.
  *
- * <p>A mutation is committed when every member has it in its log. A primary is the only one that proposes; its ballot
- * fences it.
+ * <p>A mutation is committed when every member has it in its log. Only the primary proposes, and it is fenced by its ballot.
  */
 public sealed interface Role permits Primary, Secondary, Learner, Inactive, Failed {
     RoleName name();
@@ -20,56 +18,56 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
 
     Status status();
 
-    /** The leader says who has the partition. An older ballot changes nothing. */
+    /** Handles a configuration from the meta leader. Older ballots are ignored. */
     Step onDirective(Configuration wanted, long nowMs);
 
-    /** A client's write. */
+    /** Handles a client write. */
     default Step onWrite(Write write, long nowMs, long timestampUs) {
         return Step.stay(this, new Effect.Refuse(write.token(), ErrorCode.ERR_INVALID_STATE));
     }
 
-    /** What came of {@link Effect.Evaluate}: the same writes, each with its rows. */
+    /** Handles the result of {@link Effect.Evaluate}: the same writes, each with its resulting rows. */
     default Step onEvaluated(List<Write> writes, long nowMs) {
         return Step.stay(this);
     }
 
-    /** An epoch ends, maybe since a load takes effect. */
+    /** Handles a request to end an epoch, with either a plain mark or a publish. */
     default Step onMark(long token, Mark mark, long nowMs, long timestampUs) {
         return Step.stay(this, new Effect.Refuse(token, ErrorCode.ERR_INVALID_STATE));
     }
 
-    /** A primary prepares; {@code token} names the prepare in its answer. */
+    /** Handles a prepare from a primary; {@code token} identifies it in the reply. */
     Step onPrepare(long token, Prepare prepare, long nowMs);
 
-    /** A peer answered. */
+    /** Handles a peer's reply to a prepare. */
     default Step onPrepareAnswer(HostPort from, PrepareAnswer answer, long nowMs) {
         return Step.stay(this);
     }
 
-    /** What the log holds for a peer that lags, from the decree on; empty if the log begins later. */
+    /** Handles the mutations read from the log for a lagging peer; empty if the log starts after {@code fromDecree}. */
     default Step onLogRead(HostPort peer, long fromDecree, List<Mutation> mutations, long nowMs) {
         return Step.stay(this);
     }
 
-    /** An append, and all before it, is in the log. */
+    /** Called when this append and all earlier ones are in the log. */
     Step onLogWritten(long sequence, long nowMs);
 
-    /** A learner asks. */
+    /** Handles a learn request. */
     default Step onLearnAsked(long token, LearnAsk ask, long nowMs) {
         return Step.stay(this, new Effect.Teach(token, ask, Effect.Lesson.REFUSE));
     }
 
-    /** A learner was given the log up to that decree; {@code all}: that was all that is committed. */
+    /** Called after a learner was sent the log up to {@code lastDecree}; {@code all} if that included every committed mutation. */
     default Step onTaught(LearnAsk ask, long lastDecree, boolean all, long nowMs) {
         return Step.stay(this);
     }
 
-    /** True for a learner that waits for the answer to that round of asking. */
+    /** True for a learner that is waiting for the response to this learn request. */
     default boolean awaitsLesson(long learnId) {
         return false;
     }
 
-    /** A learner hears what came of asking; an installed checkpoint counts in any case, since it is there. */
+    /** Handles the result of a learn request. An installed checkpoint is never ignored, because it has already replaced the data. */
     default Step onLearned(long learnId, LearnAnswer answer, long nowMs) {
         return answer instanceof LearnAnswer.Installed
                 ? onFailure("a checkpoint took the place of its rows when it was no learner any more", nowMs)
@@ -79,22 +77,22 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     /** A committed mutation cannot be applied, or the log is damaged. */
     Step onFailure(String message, long nowMs);
 
-    /** The disk takes no writes, and not because it is full. A primary gives way to a member that has the data. */
+    /** Called on a disk write error other than a full disk. A primary steps down if another member has the data. */
     default Step onDiskFailed(String message, long nowMs) {
         return Step.stay(this);
     }
 
-    /** Damage was found in what stands on the disk. A primary that is the last with the data stays. */
+    /** Called when corruption is found on disk. A primary with the only copy of the data keeps its role. */
     default Step onDamage(String message, long nowMs) {
         return onFailure(message, nowMs);
     }
 
-    /** Time passes. */
+    /** Called periodically to handle timeouts and retries. */
     default Step onTick(long nowMs) {
         return Step.stay(this);
     }
 
-    /** A replica as it was found on disk: it waits for the leader. */
+    /** Returns the initial role of a replica opened from disk: inactive until the leader sends a directive. */
     static Role found(HostPort self, History history, Limits limits) {
         return new Inactive(new Local(self, history, limits), Configuration.NONE);
     }

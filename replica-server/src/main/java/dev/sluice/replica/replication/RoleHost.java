@@ -1,17 +1,17 @@
 package dev.sluice.replica.replication;
 
-/** A replica, as its parts see it: they run on its loop and hand what happened to its role. */
+/** Gives the components of a replica access to its role. All calls are made on the replica's event loop. */
 public interface RoleHost {
     Role role();
 
-    /** Takes the role's step and performs its effects. */
+    /** Switches to the step's next role and performs its effects. */
     void perform(Step step);
 
     boolean isClosed();
 
-    /** The replica cannot go on as it is. */
+    /** Fails the replica. */
     void fail(String message);
 
-    /** What stands on its disk is damaged; it goes on if nobody else has the data. */
+    /** Reports corruption on disk. The replica keeps serving if no other replica has the data. */
     void damaged(String message);
 }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A member that takes what the primary prepares. */
+/** The role of a member that logs and applies the primary's prepares. */
 record Secondary(Local local, Configuration configuration, Following following) implements Role {
     @Override
     public RoleName name() {
@@ -49,7 +49,7 @@ record Secondary(Local local, Configuration configuration, Following following) 
         if (prepare.ballot().equals(known)) {
             return new Step(this, following.take(token, prepare, known), "");
         }
-        // The primary heard of the new configuration first: that this replica is a member of it is what it says.
+        // The primary received the new configuration first. Its prepare implies that this replica is a member.
         List<Effect> effects = moveTo(prepare.ballot(), prepare.primary());
         Configuration heard = new Configuration(
                 prepare.ballot(), prepare.primary(), List.of(local.self()), List.of(), configuration.minReplicaCount());
@@ -76,7 +76,7 @@ record Secondary(Local local, Configuration configuration, Following following) 
         return Failed.because(local, configuration, message).after(following.end(configuration.ballot()));
     }
 
-    /** The next ballot with the same primary leaves no room for another primary in between; any other step does. */
+    /** Resets the matched decree unless the primary is the same and the ballot advanced by at most one, which rules out another primary. */
     private List<Effect> moveTo(Ballot ballot, @Nullable HostPort primary) {
         boolean sameReign = Objects.equals(primary, configuration.primary())
                 && (ballot.equals(configuration.ballot())

@@ -4,14 +4,14 @@ import dev.sluice.common.HostPort;
 import java.util.List;
 
 /**
- * What a role has to say to the leader.
+ * The role's part of a report to the meta leader.
  *
- * @param serving a primary that has committed what it took over, and is not asked to hand over
- * @param learners whom it teaches
- * @param unreachable members that do not answer its prepares
- * @param message with {@link RoleName#ERROR}: why; with a learner: what it is doing
- * @param handedOver from a primary that was asked to hand over: the sequence that it was asked with, once it serves no more
- *     and all that it proposed is committed; 0 otherwise
+ * @param serving true for a primary that has committed its inherited mutations and is not handing over
+ * @param learners the primary's learners
+ * @param unreachable members that do not reply to prepares
+ * @param message the cause for {@link RoleName#ERROR}, or a learner's current activity
+ * @param handedOver the sequence of the handover directive, once the primary has stopped serving and committed all its proposals; 0
+ *     otherwise
  */
 public record Status(
         RoleName role,
@@ -30,10 +30,10 @@ public record Status(
     }
 
     /**
-     * A learner as its primary sees it.
+     * The primary's view of a learner.
      *
-     * @param signature under which it asked to learn; 0 if it has not
-     * @param caughtUp has all that is committed, and from now on nothing is committed without it
+     * @param signature the signature in its learn request; 0 if it has not sent one
+     * @param caughtUp it has all committed mutations, and further commits need its acknowledgement
      */
     public record LearnerStatus(HostPort node, long signature, boolean caughtUp, long lastPrepared, String message) {}
 }

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event leads to.
+ * The result of handling an event.
  *
- * @param next the role from here on
- * @param effects what to do, in this order
- * @param why of a change of role or ballot, for the log line; empty if there is none
+ * @param next the next role
+ * @param effects the effects to perform, in order
+ * @param why the reason for a role or ballot change, for logging; empty if there is none
  */
 public record Step(Role next, List<Effect> effects, String why) {
     public Step {
@@ -20,13 +20,13 @@ public record Step(Role next, List<Effect> effects, String why) {
         return new Step(role, List.of(effects), "");
     }
 
-    /** This step, and another that went on from its role. */
+    /** Combines this step with a following step taken by its next role. */
     Step then(Step further) {
         return new Step(further.next(), further.effects(), further.why().isEmpty() ? why : why + "; " + further.why())
                 .after(effects);
     }
 
-    /** Puts effects in front of a step's own. */
+    /** Prepends effects to those of this step. */
     Step after(List<Effect> before) {
         List<Effect> all = new ArrayList<>(before);
         all.addAll(effects);

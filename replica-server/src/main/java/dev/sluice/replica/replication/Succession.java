@@ -3,14 +3,14 @@ package dev.sluice.replica.replication;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Which role follows from a configuration. */
+/** Chooses a replica's role for a new configuration. */
 final class Succession {
     private Succession() {}
 
     /**
-     * The role that the wanted configuration gives this replica, when it has none that could go on.
+     * Returns the transition to the role that the configuration assigns. Used when the current role cannot continue.
      *
-     * @param needsCheckpoint as a learner: its rows are of no use
+     * @param needsCheckpoint the replica's data is unusable, so it must learn from a checkpoint
      */
     static Step of(Local local, Configuration wanted, boolean needsCheckpoint, long nowMs) {
         String why = "ballot " + wanted.ballot() + ", primary " + wanted.primary();
@@ -24,7 +24,7 @@ final class Succession {
             return Learner.begin(local, wanted, needsCheckpoint, nowMs, why);
         }
         if (needsCheckpoint) {
-            // Not inactive: that its rows are of no use must not be forgotten before it learns again.
+            // Failed rather than inactive, so that the replica still knows it needs a checkpoint when it next learns.
             return Failed.because(local, wanted, "cannot apply what it learned, and needs a checkpoint");
         }
         List<Effect> effects = new ArrayList<>();
@@ -32,7 +32,7 @@ final class Succession {
         return new Step(new Inactive(local, wanted), effects, why + ": not of this partition");
     }
 
-    /** True if a configuration says something newer than what is known, or something else under the same ballot. */
+    /** True if the configuration has a newer ballot, or differs under the same ballot and its sequence is not older. */
     static boolean isNews(Configuration known, Configuration wanted) {
         return known.ballot().isOlderThan(wanted.ballot())
                 || (known.ballot().equals(wanted.ballot())

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write of one client: its result, to be applied as a whole.
+ * A client write, applied atomically.
  *
- * @param token names it in the effects that answer it
+ * @param token identifies the write in the effects that reply to it
  * @param rows null for an atomic operation that is not evaluated yet
- * @param bytes about how much its rows take
+ * @param bytes estimated size of the rows
  */
 public record Write(long token, @Nullable List<RowChange> rows, long bytes) {
     public Write {
@@ -20,7 +20,7 @@ public record Write(long token, @Nullable List<RowChange> rows, long bytes) {
         this(token, rows, bytesOf(rows));
     }
 
-    /** An atomic operation: its rows come of {@link Effect.Evaluate} once all before it is applied. */
+    /** Creates an atomic operation. {@link Effect.Evaluate} computes its rows once all earlier mutations are applied. */
     public static Write toBeEvaluated(long token, long bytes) {
         return new Write(token, null, bytes);
     }
@@ -29,7 +29,7 @@ public record Write(long token, @Nullable List<RowChange> rows, long bytes) {
         return rows != null;
     }
 
-    /** Bytes of keys and values, and what a row costs beside them. */
+    /** Size of the keys and values, plus a fixed overhead per row. */
     static long bytesOf(List<RowChange> rows) {
         long bytes = 0;
         for (RowChange row : rows) {

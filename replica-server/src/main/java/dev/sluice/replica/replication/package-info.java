@@ -1,9 +1,8 @@
 /**
- * Decides what a replica of a partition does: give decrees, prepare, commit, learn, give way.
+ * The replication protocol of a partition as a state machine: assigning decrees, prepare, commit, learning and role changes.
  *
- * <p>Nothing here does I/O, starts a thread or reads a clock. An event goes into a {@link
- * dev.sluice.replica.replication.Role}; a {@link dev.sluice.replica.replication.Step} comes out: the next role, and the
- * effects that the driver performs in their order.
+ * <p>Nothing here does I/O, starts a thread or reads a clock. Read {@link dev.sluice.replica.replication.Role} first. It handles an event
+ * and returns a {@link dev.sluice.replica.replication.Step}: the next role, and the effects that the driver performs in order.
  */
 @NullMarked
 package dev.sluice.replica.replication;
