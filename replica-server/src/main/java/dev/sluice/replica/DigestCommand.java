@@ -14,8 +14,8 @@ import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
 /**
- * {@code replica.digest [app_id[.partition_index]]}: scans the engines of this server and says what they hold, so that copies
- * can be compared. Rows that have expired do not count.
+ * {@code replica.digest [app_id[.partition_index]]}: scans the engines of this server and returns a digest of each, so that replicas can be
+ * compared. Expired rows are ignored.
  */
 record DigestCommand(Replicas replicas, Clock clock) {
     static final String NAME = "replica.digest";

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what an administrator asks of the disks of this node. */
+/** Handles the admin query for this node's disks. */
 final class DiskInfoHandler {
     private static final long BYTES_PER_MB = 1 << 20;
 
@@ -58,7 +58,7 @@ final class DiskInfoHandler {
             DiskInfo info = new DiskInfo()
                     .setTag(disk.directory().tag())
                     .setFullDir(disk.directory().path().toString())
-                    // A tool divides by it.
+                    // Never 0, because a tool divides by it.
                     .setDiskCapacityMb(Math.max(1, disk.capacityBytes() / BYTES_PER_MB))
                     .setDiskAvailableMb(disk.availableBytes() / BYTES_PER_MB)
                     .setHoldingPrimaryReplicas(held(disk, shown, RoleName.PRIMARY))

@@ -14,10 +14,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The threads of a node that wait for its disks. Each data directory has its own: a disk that is slow or hangs holds up the
- * replicas on it, and nobody else.
- */
+/** The threads for blocking disk I/O. Each data directory has its own, so a slow or hung disk delays only its own replicas. */
 final class DiskThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DiskThreads.class);
     private static final int MAINTENANCE_THREADS = 3;
@@ -26,10 +23,10 @@ final class DiskThreads implements AutoCloseable {
     private final DataDirectories disks;
     private final Map<DataDirectory, Threads> threads = new LinkedHashMap<>();
 
-    /** Of one data directory. */
+    /** The threads of one data directory. */
     private record Threads(LogWriter logs, Pool maintenance, SlowWrites slowWrites) {}
 
-    /** @param suffix of the threads' names, before the tag of the directory */
+    /** Creates the threads. Their names end with {@code suffix} and the directory's tag. */
     DiskThreads(DataDirectories disks, String suffix, Clock clock) {
         this.disks = disks;
         for (DataDirectory directory : disks.usable()) {
@@ -43,12 +40,12 @@ final class DiskThreads implements AutoCloseable {
         }
     }
 
-    /** Runs the writing of the logs that lie where the path does. */
+    /** The executor for log writes on the path's disk. */
     Executor logs(Path path) {
         return of(path).logs();
     }
 
-    /** Runs what else waits for the disk of the path. */
+    /** The executor for all other blocking I/O on the path's disk. */
     Executor maintenance(Path path) {
         return of(path).maintenance();
     }
@@ -57,7 +54,7 @@ final class DiskThreads implements AutoCloseable {
         return Objects.requireNonNull(threads.get(disks.of(path)), "every usable directory has its threads");
     }
 
-    /** Tells in the log, from now on, when a disk makes writes wait for long. */
+    /** Starts a periodic check that logs slow disk writes. */
     void watch(EventLoop control) {
         control.schedule(LOOK_MS, () -> {
             threads.values().forEach(each -> look(each, control.nowMs()));
@@ -74,7 +71,7 @@ final class DiskThreads implements AutoCloseable {
         }
     }
 
-    /** Ends the threads once what they were given is done, or after a time limit. Close the replicas first. */
+    /** Stops the threads after their queued tasks, or after a timeout. Close the replicas first. */
     @Override
     public void close() {
         threads.values().forEach(each -> each.maintenance().close());

@@ -11,8 +11,8 @@ import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
 /**
- * {@code replica.generations APP_ID}: the generations that each replica of an app on this server keeps, and how many rows were
- * written to the current one since it became that.
+ * {@code replica.generations APP_ID}: lists the generations kept by each of an app's replicas on this server, and the number of rows
+ * written since the last generation switch.
  */
 record GenerationsCommand(Replicas replicas) {
     static final String NAME = "replica.generations";

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Between the replicas and the node stream: directives down, reports up. */
+/** Connects the replicas to the node stream: forwards directives to the replicas and reports to the meta leader. */
 final class Node implements Replicas.Listener, NodeStream.Node {
     private final DataDirectories data;
     private volatile @Nullable Replicas replicas;

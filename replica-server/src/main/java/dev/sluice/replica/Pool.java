@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A small named pool with a bounded queue. A full one throws {@code RejectedExecutionException}. */
+/** A small named thread pool with a bounded queue. Throws {@code RejectedExecutionException} when the queue is full. */
 final class Pool implements Executor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Pool.class);
 
@@ -38,7 +38,7 @@ final class Pool implements Executor, AutoCloseable {
         });
     }
 
-    /** Lets what runs finish, for up to ten seconds; what waits is interrupted. */
+    /** Waits up to ten seconds for the submitted tasks, then interrupts the running ones and drops the rest. */
     @Override
     public void close() {
         executor.shutdown();

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The remote commands that go to replicas of this server: to those of the apps and partitions that are named, or to all. Only
- * primaries and secondaries answer, each on a line of its own; a partition that is named and does not is not found.
+ * The remote commands that address individual replicas: those of the given apps and partitions, or all. Only primaries and secondaries
+ * respond, one line each. A requested partition without such a replica is listed as not found.
  */
 final class ReplicaCommands {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCommands.class);
@@ -33,9 +33,9 @@ final class ReplicaCommands {
     private static final String WHERE = "; an id is 'app_id' or 'app_id.partition_index', without any: all";
     private static final String APP = "(0|[1-9]\\d{0,8})";
     private static final String PARTITION = APP + "\\." + APP;
-    /** Whoever asks waits for five seconds. */
+    /** Below the caller's timeout of five seconds. */
     private static final long ANSWER_MS_MAX = 4_000;
-    /** Of a replica that is too busy: the others are what the operator wants to see then. */
+    /** The result for a replica that does not respond in time, so that the operator still sees the others. */
     private static final Optional<String> SILENT = Optional.of("@? : ERR_TIMEOUT");
 
     private final Replicas replicas;
@@ -46,7 +46,6 @@ final class ReplicaCommands {
         this.self = self;
     }
 
-    /** Adds them. */
     static void register(RemoteCommands commands, Replicas replicas, HostPort self) {
         ReplicaCommands ours = new ReplicaCommands(replicas, self);
         commands.register(
@@ -68,7 +67,7 @@ final class ReplicaCommands {
                         arguments -> ours.ask(arguments, ReplicaCommands::trigger));
     }
 
-    /** @param question asked on the loop of each replica */
+    /** Runs {@code question} on the event loop of each selected replica. */
     private String ask(List<String> arguments, Function<Replica, String> question) {
         List<String> ids = arguments.stream()
                 .flatMap(argument -> Stream.of(argument.split(",")))

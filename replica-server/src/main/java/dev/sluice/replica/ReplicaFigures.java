@@ -22,14 +22,14 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The figures of single replicas and disks, under the names by which Pegasus' tools ask for them. */
+/** Per-replica and per-disk metrics, under the names that Pegasus' tools query. */
 final class ReplicaFigures implements EntitySource {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFigures.class);
     private static final String APP = "replica*app.pegasus*";
     private static final String REPLICA = "replica*eon.replica*";
     private static final String NODE = "replica*eon.replica_stub*";
     private static final double MB = 1 << 20;
-    /** Of these the older tools want the sum over a node, too. */
+    /** The request kinds for which older tools also expect a per-node sum. */
     private static final List<RequestKind> SUMMED =
             List.of(RequestKind.GET, RequestKind.MULTI_GET, RequestKind.PUT, RequestKind.MULTI_PUT);
 
@@ -44,10 +44,10 @@ final class ReplicaFigures implements EntitySource {
     }
 
     /**
-     * One figure under both its names.
+     * A metric with both its current and its legacy name.
      *
-     * @param older with what stands in front of it
-     * @param olderValue a rate where {@code figure} counts
+     * @param older the legacy counter name, including its prefix
+     * @param olderValue the legacy value: a rate or recent count where {@code figure} is cumulative
      */
     private record Named(Figure figure, String older, double olderValue) {
         static Named rate(String name, String older, String unit, String doc, Tally tally) {
@@ -220,7 +220,7 @@ final class ReplicaFigures implements EntitySource {
         return all;
     }
 
-    /** Nothing while the engine is closed or being replaced. */
+    /** Adds nothing while the engine is closed or being replaced. */
     private static void addSizes(Replica replica, List<Named> all) {
         EngineSize size;
         long rows;

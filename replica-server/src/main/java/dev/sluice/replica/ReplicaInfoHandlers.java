@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers what an administrator asks of the replicas of this node. */
+/** Handles the admin queries about this node's replicas. */
 final class ReplicaInfoHandlers {
     private static final String APP_TYPE = "pegasus";
 
@@ -119,7 +119,7 @@ final class ReplicaInfoHandlers {
                 .setMaxReplicaCount(app.getMaxReplicaCount());
     }
 
-    /** Of a learner 0: what it has is not yet whole. */
+    /** Returns the last committed decree, or 0 for a learner, whose data is incomplete. */
     private CompletableFuture<QueryReplicaDecreeResponse> decree(Gpid gpid) {
         return replicas.onDisk().thenApply(all -> {
             Replica replica = replicas.find(gpid);

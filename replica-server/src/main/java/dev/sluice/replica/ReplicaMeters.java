@@ -15,7 +15,7 @@ import dev.sluice.replica.upkeep.NodeScrubs;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** What a replica server measures of its replicas, loads and transfers. */
+/** Registers the metrics of a replica server for its replicas, disks, loads and transfers. */
 final class ReplicaMeters {
     private ReplicaMeters() {}
 

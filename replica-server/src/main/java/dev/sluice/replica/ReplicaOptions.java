@@ -9,7 +9,7 @@ import dev.sluice.replica.request.ReadLimits;
 import dev.sluice.replica.throttle.ThrottleOptions;
 import java.util.List;
 
-/** The options of a replica server, beside those of its loads, its transfers and its reads. */
+/** The options of a replica server, except those for loads, transfers and reads. */
 public final class ReplicaOptions {
     public static final Option<String> HOST = Options.string("apps.replica", "host")
             .defaultValue("127.0.0.1")

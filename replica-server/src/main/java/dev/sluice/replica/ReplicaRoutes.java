@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What a replica server answers over HTTP about its replicas. */
+/** The HTTP endpoints that describe a server's replicas. */
 final class ReplicaRoutes {
     private final Replicas replicas;
 

@@ -73,48 +73,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica server: the replicas of one node, their loads, and what clients and the meta leader talk to. Several may live in
- * one process; nothing is static. {@link #start} opens what lies in the data directory and registers; {@link #close} flushes
- * and ends everything.
+ * A replica server: the replicas of one node, their loads, and the endpoints for clients and the meta leader. Several servers can run in
+ * one process. {@link #start} opens the replicas in the data directories and registers with the meta leader; {@link #close} flushes and
+ * shuts down.
  */
 public final class ReplicaServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
     private static final int READS_WAITING_MAX = 100_000;
-    /** Leaving has a limit of its own; this one is for a control loop that is stuck. */
+    /** The departure has its own timeout; this one covers a stuck control loop. */
     private static final long LEAVE_MS_MAX = 2_000;
 
-    /** The processors are those of all servers in this process. */
+    /** Static, because all servers in this process share the CPUs. */
     private static final Turns ALL_PROCESSORS_BUT_ONE =
             new ProcessorTurns(Math.max(1, Runtime.getRuntime().availableProcessors() - 1), new SystemClock());
 
     private final Config config;
     private final FileSystem files;
     private final SystemClock clock = new SystemClock();
-    /** What to close, the last opened first. */
+    /** The resources to close, most recently opened first. */
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
     private final HostPort address;
     private @Nullable NodeStream stream;
     private boolean started;
 
-    /** A server with that configuration, on the local file system. */
+    /** Creates a server on the local file system. */
     public ReplicaServer(Config config) {
         this(config, new LocalFileSystem());
     }
 
-    /** The same on other files; what its engines keep is on the local ones. */
+    /** Creates a server on the given file system. Its engines still use the local one. */
     ReplicaServer(Config config, FileSystem files) {
         this.config = config;
         this.files = files;
         this.address = new HostPort(config.get(ReplicaOptions.HOST), port());
     }
 
-    /** Where it listens once it is started. */
+    /** The address on which the server listens once started. */
     public HostPort address() {
         return address;
     }
 
-    /** Opens, binds, registers. Throws if the data directory cannot be used or the address is taken; closed then. */
+    /** Opens the replicas, binds and registers. Closes the server and throws if the data directory is unusable or the address is taken. */
     public synchronized void start() throws IOException {
         try {
             open();
@@ -244,7 +244,7 @@ public final class ReplicaServer implements AutoCloseable {
         }
     }
 
-    /** Closes after it has left its partitions to their other members, so that clients do not wait for its lease to end. */
+    /** Shuts down gracefully: first gives up the lease, so that failover need not wait for it to expire. */
     public synchronized void leave() {
         try {
             if (started && stream != null) {
@@ -259,7 +259,7 @@ public final class ReplicaServer implements AutoCloseable {
         }
     }
 
-    /** Ends in the opposite order of opening: first what comes from outside, last what everything stands on. */
+    /** Closes all resources in reverse order of opening, starting with the network endpoints. */
     @Override
     public synchronized void close() {
         while (!opened.isEmpty()) {
@@ -276,7 +276,7 @@ public final class ReplicaServer implements AutoCloseable {
         }
     }
 
-    /** Before a replica has been told of its app it serves nobody. */
+    /** Empty until the replica has received its first directive; it serves no clients before that. */
     private static Map<String, String> envsOf(@Nullable Replica replica) {
         AppDescription app = replica == null ? null : replica.view().app();
         return app == null || app.getEnvs() == null ? Map.of() : app.getEnvs();
@@ -292,7 +292,7 @@ public final class ReplicaServer implements AutoCloseable {
         if (port != 0) {
             return port;
         }
-        // Configurations name a server by its port, so it must be known before anything is opened.
+        // Configurations identify a server by its address, so the port must be known before anything is opened.
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName(config.get(ReplicaOptions.HOST)))) {
             return free.getLocalPort();
         } catch (IOException e) {

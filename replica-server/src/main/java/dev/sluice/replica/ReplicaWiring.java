@@ -47,14 +47,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the replicas of a node, their loads, their node stream and their handlers together, whatever world they run in: disks,
- * sockets and threads, or a simulation.
+ * Wires together the replicas, loads, node stream and RPC handlers of a node, both for a real server and for a simulation.
  *
- * @param replicas of the node; opened by the caller
- * @param lease until when they may serve
+ * @param replicas the node's replicas; opened by the caller
+ * @param lease the time until which the replicas may serve
  * @param agreedClock the wall clock checked against the meta leader's
- * @param stream to the meta leader; started by the caller once the replicas are open and the handlers can be reached
- * @param closeBehind ends what is not the stream
+ * @param stream the node stream; started by the caller once the replicas are open and the handlers are reachable
+ * @param closeBehind closes everything except the stream
  */
 public record ReplicaWiring(
         Replicas replicas, Lease lease, AgreedClock agreedClock, NodeStream stream, Runnable closeBehind)
@@ -63,16 +62,16 @@ public record ReplicaWiring(
     private static final long DISKS_MS = 1_000;
 
     /**
-     * What the replicas of a node are given.
+     * The environment in which the replicas of a node run.
      *
      * @param disks data directories of the node
-     * @param control loop of the node; each replica belongs to one of {@code loops}
+     * @param control the node's event loop; each replica is confined to one of {@code loops}
      * @param logs opens the log in a directory
-     * @param throttle what loads and learning may take; started here
-     * @param maintenance gives who runs what waits for the disk of a path: nobody for another disk
-     * @param learning runs fetches of checkpoints
-     * @param reads runs reads of clients; refuses with {@code RejectedExecutionException} when it is full
-     * @param commands the node's remote commands; those of replicas and loads are added
+     * @param throttle limits the resources of loads and learning; started here
+     * @param maintenance returns the executor for blocking I/O on a path's disk; not shared between disks
+     * @param learning runs checkpoint downloads
+     * @param reads runs client reads; throws {@code RejectedExecutionException} when its queue is full
+     * @param commands the node's remote commands, to which the replica and load commands are added
      */
     public record World(
             HostPort self,
@@ -98,9 +97,9 @@ public record ReplicaWiring(
         }
     }
 
-    /** Adds the handlers to the table; nothing runs before the replicas are opened and the stream is started. */
+    /** Registers the handlers. Nothing runs until the replicas are opened and the stream is started. */
     public static ReplicaWiring wire(Config config, World world, RpcHandlers handlers) {
-        // Bytes are counted where they arrive; the sender's disk is read once for each of them.
+        // Transfers are throttled at the receiver, which also limits the sender's disk reads.
         CheckpointShelf shelf = new CheckpointShelf(world.files(), world.clock(), Throttle.NONE);
         StopSignal closing = new StopSignal();
         Throttle throttle = bytes -> {
@@ -218,12 +217,12 @@ public record ReplicaWiring(
                 || world.disks().usable().size() < world.disks().statuses().size();
     }
 
-    /** True also of a replica that is gone. */
+    /** Also true if the replica no longer exists. */
     private static boolean liesOn(DataDirectory disk, @Nullable Replica replica) {
         return replica == null || replica.path().startsWith(disk.path());
     }
 
-    /** The next time begins when the last is over: a disk that hangs holds one of its threads. */
+    /** Repeats the task with a fixed delay after each run, so that a hung disk blocks only one thread per task. */
     private static void every(long ms, EventLoop control, Executor maintenance, Runnable task) {
         control.schedule(
                 ms,
@@ -257,7 +256,7 @@ public record ReplicaWiring(
                         config.get(ReplicaOptions.COMPACTION_MIN_INTERVAL_SECONDS), ZoneId.systemDefault()));
     }
 
-    /** Ends scans, flushes and closes the replicas, stops what waits. The stream is closed before. Blocks. */
+    /** Ends scans, flushes and closes the replicas, and cancels waiting transfers. Close the stream first. Blocks. */
     @Override
     public void close() {
         closeBehind.run();

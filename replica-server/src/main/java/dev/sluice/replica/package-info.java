@@ -1,4 +1,7 @@
-/** Puts a replica server together and takes it apart again. Nobody imports this package but who starts servers. */
+/**
+ * Assembles, starts and stops a replica server. Only code that starts servers imports this package. Read {@link
+ * dev.sluice.replica.ReplicaServer} first.
+ */
 @NullMarked
 package dev.sluice.replica;
 

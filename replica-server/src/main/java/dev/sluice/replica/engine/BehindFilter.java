@@ -45,7 +45,7 @@ final class BehindFilter {
     private final List<Path> filtered = new ArrayList<>();
     private List<Path> links = List.of();
 
-    /** The result holds for expiry times from the first of these, and before the second. */
+    /** The result is valid for publish times from {@code validFrom} (inclusive) to {@code validBefore} (exclusive). */
     private long validFrom;
 
     private long validBefore = Long.MAX_VALUE;
@@ -53,7 +53,7 @@ final class BehindFilter {
     private final NavigableSet<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
     private long writtenBytes;
 
-    /** @param expiryNow the expected time of the publish, in seconds since 2016 */
+    /** Creates a filter; {@code expiryNow} is the expected time of the publish, in seconds since 2016. */
     BehindFilter(RocksDatabase database, ColumnFamilyHandle family, long loadId, List<Path> staged, int expiryNow) {
         this.database = database;
         this.family = family;
@@ -72,7 +72,7 @@ final class BehindFilter {
                 && now < validBefore;
     }
 
-    /** Must hear of every key that is written or deleted from before {@link #run} until the publish; any thread. */
+    /** Must be called for every key that is written or deleted from before {@link #run} until the publish. Thread-safe. */
     synchronized void onWritten(byte[] key) {
         if (writtenBytes <= WRITTEN_BYTES_MAX && written.add(key)) {
             writtenBytes += key.length + BYTES_PER_WRITTEN_KEY;
@@ -196,7 +196,7 @@ final class BehindFilter {
         return !Arrays.equals(value, loaded.value());
     }
 
-    /** A staged file, read without the block cache that clients need. */
+    /** A staged file, read without polluting the block cache. */
     private static final class LoadedFile implements AutoCloseable {
         private final Options options = new Options();
         private final ReadOptions readOptions = new ReadOptions().setFillCache(false);
@@ -251,7 +251,7 @@ final class BehindFilter {
             this.file = file;
         }
 
-        /** @param value null for a tombstone */
+        /** Writes a row, or a tombstone if {@code value} is null. */
         void write(byte[] key, byte @Nullable [] value) throws RocksDBException, IOException {
             if (!isOpen) {
                 Files.deleteIfExists(file);

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rows of one partition, and the decree at which they stand.
+ * The storage engine of one partition: its rows and the decree of the last applied mutation.
  *
- * <p>One owner applies mutations, in decree order; reads may come from any thread. Everything that fails with the disk or
- * the data throws {@link EngineException}. After {@link EngineException.Kind#DISK} the rows can still be read; the engine takes
- * writes again once a flush succeeds, or else when it is opened anew.
+ * <p>A single owner applies mutations in decree order; reads may come from any thread. Disk errors and corruption throw {@link
+ * EngineException}. After {@link EngineException.Kind#DISK} the rows remain readable, and the engine accepts writes again once a flush
+ * succeeds or it is reopened.
  */
 public interface Engine extends ReadableRows, AutoCloseable {
     /** Decree of the last mutation applied; 0 for none. */
@@ -20,31 +20,31 @@ public interface Engine extends ReadableRows, AutoCloseable {
     /** Decree up to which everything survives a crash. Never above {@link #appliedDecree}. */
     long durableDecree();
 
-    /** The last epoch that ended here, by {@link #mark} or a publish; 0 for none. Counts what was applied, durable or not. */
+    /** The last epoch ended by {@link #mark} or a publish, durable or not; 0 for none. */
     long epoch();
 
-    /** Id of the last load published here; 0 for none. Counts what was applied, durable or not. */
+    /** Id of the last published load, durable or not; 0 for none. */
     long publishedLoadId();
 
     /**
-     * Applies rows at a decree, atomically. {@code decree} must be {@link #appliedDecree} + 1. Does not wait for background work:
-     * throws {@link EngineException.Kind#BUSY} instead, and is to be called again soon.
+     * Applies rows atomically. {@code decree} must be {@link #appliedDecree} + 1. On a write stall it throws {@link
+     * EngineException.Kind#BUSY} instead of blocking, and the caller should retry soon.
      */
     void apply(long decree, List<RowChange> rows);
 
-    /** Ends an epoch at a decree. For the rest as {@link #apply}, without rows. */
+    /** Ends an epoch at a decree. Otherwise behaves like {@link #apply} without rows. */
     void mark(long decree, long epoch);
 
     /**
-     * Removes those of the rows that are there and have expired at {@code expiryNow} (seconds since 2016); returns how many.
-     * The decree stays: nobody sees an expired row, so replicas that hold it and others that do not are equal. Called by the
-     * owner, between two mutations, so that a row which was written anew is not taken for the old one.
+     * Removes the given rows if they have expired at {@code expiryNow} (seconds since 2016), and returns their number. The decree does not
+     * change: expired rows are invisible, so replicas with and without them are equivalent. The owner calls this between mutations, so that
+     * a concurrently rewritten row is not removed.
      */
     int removeExpired(List<byte[]> keys, int expiryNow);
 
     /**
-     * Makes everything applied durable, rows and decree together; returns the durable decree. May take long: called from
-     * a maintenance pool, alongside {@link #apply}.
+     * Makes the applied rows and decree durable atomically, and returns the durable decree. May be slow, so it runs on a maintenance pool,
+     * concurrently with {@link #apply}.
      */
     long flush();
 
@@ -59,10 +59,10 @@ public interface Engine extends ReadableRows, AutoCloseable {
     void preparePublish(Publish publish, List<Path> stagedFiles);
 
     /**
-     * Applies a publish at a decree: the staged files become part of the rows ({@code merge}) or all of them ({@code
-     * replace}, {@code rollback}: the generation before is kept), exactly once. Applied again with the same or
-     * an older load id it only moves the decree, whatever crashed in between. The staged files are left as they are; they
-     * may be deleted once {@link #durableDecree} has passed the decree. The caller has fsynced the log through the decree.
+     * Applies a publish exactly once: the staged files are added to the rows ({@code merge}), or another generation becomes current and the
+     * previous one is kept ({@code replace}, {@code rollback}). Replaying it with the same or an older load id only advances the decree,
+     * even after a crash. The staged files are not modified, and may be deleted once {@link #durableDecree} has reached the decree. The
+     * caller must have fsynced the log through the decree.
      */
     void publish(long decree, Publish publish, List<Path> stagedFiles);
 
@@ -72,7 +72,7 @@ public interface Engine extends ReadableRows, AutoCloseable {
      */
     Optional<String> findBehindConflict(List<Path> stagedFiles);
 
-    /** The generations that are kept, the current one among them, by id. */
+    /** The kept generations, including the current one, ordered by id. */
     List<GenerationInfo> generations();
 
     /** The order in which the generations were served; as durable as the publishes, and copied with a checkpoint. */
@@ -86,36 +86,36 @@ public interface Engine extends ReadableRows, AutoCloseable {
     }
 
     /**
-     * Drops a generation that is not current; snapshots of it stay readable, and its space is free after the last of them.
-     * False if it is current or not kept.
+     * Drops a generation. Its snapshots stay readable, and its space is freed when the last one closes. Returns false if the generation is
+     * current or not kept.
      */
     boolean dropGeneration(long id);
 
     /**
-     * The rows as they were before, or are since, a load of mode {@code replace}.
+     * Describes a generation: one version of the partition's rows.
      *
-     * @param id of the load that made it; 0 for what a replica begins with
-     * @param writes rows written to it since it became current, by clients and by loads; 0 for one that is not
+     * @param id the id of the {@code replace} load that created it; 0 for the initial generation
+     * @param writes rows written by clients and loads since it became current; 0 if it is not current
      */
     record GenerationInfo(long id, boolean isCurrent, long writes) {}
 
-    /** About how many rows there are, for those who show progress; 0 if the engine cannot tell. */
+    /** Estimated number of rows, for progress displays; 0 if unknown. */
     default long rowsGuess() {
         return 0;
     }
 
-    /** What it takes of disk and memory; {@link EngineSize#UNKNOWN} if the engine cannot tell. */
+    /** Disk and memory usage; {@link EngineSize#UNKNOWN} if not available. */
     default EngineSize size() {
         return EngineSize.UNKNOWN;
     }
 
     /**
-     * Rewrites the rows of the current generation, level by level, so that what was overwritten or removed takes no space
-     * and reads have fewer files to look into. May take hours; reads, writes and publishes go on beside it. Throws if
-     * it is cut short, by {@link #close} or by another generation that becomes current; a part of it may be done then.
+     * Compacts the current generation level by level, to reclaim the space of overwritten and deleted rows and reduce read amplification.
+     * May take hours, and runs concurrently with reads, writes and publishes. Throws if it is cancelled by {@link #close} or a generation
+     * switch; part of the work may be done by then.
      *
-     * @param targetLevel where the rows are to lie afterwards, from 1; {@link #ANY_LEVEL}: where they come to lie
-     * @param rewritesLast rows that lie in the lowest level already are rewritten too; many small files there are merged in any case
+     * @param targetLevel the level to move the result to, starting at 1; {@link #ANY_LEVEL} to leave it to the engine
+     * @param rewritesLast also rewrite the bottommost level; if that has many small files, they are merged regardless
      */
     void compact(int targetLevel, boolean rewritesLast);
 
@@ -125,22 +125,22 @@ public interface Engine extends ReadableRows, AutoCloseable {
      */
     Optional<String> findWaste();
 
-    /** For {@link #compact}. */
+    /** The target level with which {@link #compact} lets the engine choose. */
     int ANY_LEVEL = -1;
 
-    /** About so many bytes {@link #compact} writes at most before it gives back those that they take the place of. */
+    /** Estimates the maximum temporary disk space that {@link #compact} needs. */
     long compactionBytes(boolean rewritesLast);
 
-    /** Remembers that a compaction that was asked for has finished; durable on return, and copied with a checkpoint. */
+    /** Records that a manual compaction has finished. The record is durable on return and is included in checkpoints. */
     void noteCompaction(CompactionMark mark);
 
-    /** What was noted last; {@link CompactionMark#NONE} if nothing was. */
+    /** The last recorded manual compaction; {@link CompactionMark#NONE} if there is none. */
     CompactionMark lastCompaction();
 
     /**
-     * A compaction that was asked for and has finished.
+     * A completed manual compaction.
      *
-     * @param trigger what it was asked with ({@code manual_compact.once.trigger_time}); 0 for none
+     * @param trigger its {@code manual_compact.once.trigger_time}; 0 for none
      * @param finishedAtSeconds since 1970, by the clock of the server that compacted; 0 for never
      */
     record CompactionMark(long trigger, long finishedAtSeconds) {
@@ -148,8 +148,8 @@ public interface Engine extends ReadableRows, AutoCloseable {
     }
 
     /**
-     * Writes a copy of the durable state into a directory that does not exist yet, sharing files by hard link where it can;
-     * returns the decree it stands at. Excludes {@link #publish}; flushes first.
+     * Flushes and writes a RocksDB checkpoint into a new directory, using hard links where possible. Returns the checkpoint's decree.
+     * Mutually exclusive with {@link #publish}.
      */
     long checkpoint(Path directory);
 
@@ -169,9 +169,6 @@ public interface Engine extends ReadableRows, AutoCloseable {
     @Override
     void close();
 
-    /**
-     * After {@link #close}: waits until nobody uses it any more and its files are left alone; false if that takes longer
-     * than the time given.
-     */
+    /** After {@link #close}: waits until the engine is unused and no longer touches its files. Returns false on timeout. */
     boolean awaitClosed(long timeoutMs) throws InterruptedException;
 }

@@ -7,10 +7,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * What a full scan says of the rows of a replica: two that hold the same rows have the same digest.
+ * A digest of a replica's rows, computed by a full scan. Replicas with the same rows have the same digest.
  *
  * @param sha256 over lengths, keys and stored values in key order, hexadecimal
- * @param rows how many there are
+ * @param rows the number of rows
  */
 public record EngineDigest(String sha256, long rows) {
     /** Scans a snapshot. Rows that have expired at {@code expiryNow} (seconds since 2016) do not count. */

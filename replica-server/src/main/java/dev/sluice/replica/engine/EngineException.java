@@ -2,19 +2,19 @@ package dev.sluice.replica.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** The engine cannot go on: damaged data, a full or failing disk, files that cannot be ingested. */
+/** An engine operation failed, for example because of corruption, a full or failing disk, or files that cannot be ingested. */
 public final class EngineException extends RuntimeException {
     private final Kind kind;
 
-    /** What is to be done about it. */
+    /** The class of failure, which determines how the caller reacts. */
     public enum Kind {
-        /** What stands on the disk is not what was written: the replica is of no more use. */
+        /** The stored data is corrupt, so the replica must be replaced. */
         DAMAGE,
         /** The disk cannot be read or written, or is full. */
         DISK,
-        /** It would have to wait for a flush or a compaction; nothing has changed. */
+        /** A write stall: the operation would have to wait for a flush or compaction. Nothing was changed. */
         BUSY,
-        /** Anything else; also a use after closing. */
+        /** Any other failure, including use after close. */
         OTHER
     }
 

@@ -5,23 +5,23 @@ import java.nio.file.Path;
 /** Opens engines that share a node's caches and limits. */
 public interface EngineFactory extends AutoCloseable {
     /**
-     * Opens what is in the directory, or makes an empty engine there. Throws {@link EngineException} on damage.
+     * Opens the engine in the directory, or creates an empty one. Throws {@link EngineException} on corruption.
      *
-     * @param allowsBehind whether loads of mode {@code behind} may be published in it; costs that no deletion is ever forgotten
+     * @param allowsBehind whether loads of mode {@code behind} are allowed; if so, tombstones are never compacted away
      */
     Engine open(Path directory, boolean allowsBehind);
 
-    /** Opens one that does not take loads of mode {@code behind}. */
+    /** Opens an engine that does not allow loads of mode {@code behind}. */
     default Engine open(Path directory) {
         return open(directory, false);
     }
 
-    /** What the block cache holds, of all engines; 0 if they have none. */
+    /** Current usage of the shared block cache; 0 if there is none. */
     default long blockCacheBytesUsed() {
         return 0;
     }
 
-    /** Frees what the engines shared; they are closed by then. */
+    /** Frees the shared resources. All engines must be closed first. */
     @Override
     void close();
 }

@@ -5,29 +5,29 @@ import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
 /**
- * What the engines of one server may take of a machine's memory, or of what a container has.
+ * The memory budget of a server's engines.
  *
- * @param totalBytes what there is
- * @param heapBytes what the JVM keeps for its heap, at most
- * @param cacheBytes cache of blocks; the write buffers are counted in it
+ * @param totalBytes memory of the machine or container
+ * @param heapBytes maximum JVM heap
+ * @param cacheBytes block cache size, which includes the write buffers
  * @param writeBufferBytes write buffers of all engines
  */
 public record EngineMemory(long totalBytes, long heapBytes, long cacheBytes, long writeBufferBytes) {
     private static final long CACHE_MIN_BYTES = 32L << 20;
-    /** More would be flushed more seldom, and a restart would take longer. */
+    /** Larger buffers would be flushed less often and make restarts slower. */
     private static final long WRITE_BUFFERS_MAX_BYTES = 128L << 20;
 
-    /** Shares out the memory of this process's machine or container; 0 is for what nobody has set. */
+    /** Computes the budget for this machine or container. An argument of 0 selects the default. */
     public static EngineMemory ofProcess(long cacheBytes, long writeBufferBytes) {
         var system = (com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return of(system.getTotalMemorySize(), Runtime.getRuntime().maxMemory(), cacheBytes, writeBufferBytes);
     }
 
     /**
-     * The cache has a quarter of all, but no more than half of what the heap leaves; the write buffers have half of the cache, up to
-     * 128 MiB. The rest is for the JVM beside its heap, and for files that the system keeps in memory.
+     * By default the cache gets a quarter of the memory, but at most half of the non-heap memory, and the write buffers get half of the
+     * cache, up to 128 MiB. The rest is left for JVM overhead and the page cache.
      *
-     * @throws ConfigException if what somebody has set is too little to work with, or does not fit in beside the heap
+     * @throws ConfigException if a configured size is too small, or the cache and the heap together exceed the memory
      */
     public static EngineMemory of(long totalBytes, long heapBytes, long cacheBytes, long writeBufferBytes) {
         requireZeroOrAMebibyte("rocksdb_block_cache_capacity", cacheBytes);

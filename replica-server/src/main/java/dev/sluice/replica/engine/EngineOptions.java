@@ -3,11 +3,11 @@ package dev.sluice.replica.engine;
 /**
  * Limits that the engines of one node share.
  *
- * @param blockCacheBytes blocks of files, and what the write buffers take, in memory
- * @param writeBufferBytesTotal write buffers of all engines; beyond it the fullest is flushed
+ * @param blockCacheBytes block cache size, which includes the write buffers
+ * @param writeBufferBytesTotal write buffers of all engines; exceeding it triggers a flush
  * @param writeBufferBytes write buffer of one engine
- * @param backgroundThreads flushes and compactions at once
- * @param backgroundBytesPerSecondMax written by flushes and compactions; 0: no limit
+ * @param backgroundThreads maximum number of concurrent flushes and compactions
+ * @param backgroundBytesPerSecondMax write rate limit for flushes and compactions; 0 for none
  */
 public record EngineOptions(
         long blockCacheBytes,
@@ -15,12 +15,12 @@ public record EngineOptions(
         long writeBufferBytes,
         int backgroundThreads,
         long backgroundBytesPerSecondMax) {
-    /** For a node of a few cores: 256 MiB of cache, 128 MiB of write buffers, 2 threads, no limit of bytes. */
+    /** Defaults for a node with a few cores: 256 MiB of cache, 128 MiB of write buffers, 2 threads, no rate limit. */
     public static final EngineOptions DEFAULT = new EngineOptions(256L << 20, 128L << 20, 32L << 20, 2, 0);
 
     /**
-     * So many background threads that beside {@code manualCompactions} of some engines one of another engine goes on: RocksDB
-     * keeps a quarter of them, one at least, for flushes.
+     * Returns the thread count that allows one more compaction besides {@code manualCompactions} manual ones. RocksDB reserves a quarter of
+     * the threads, at least one, for flushes.
      */
     public static int backgroundThreadsFor(int manualCompactions) {
         int threads = manualCompactions + 1;

@@ -2,7 +2,7 @@ package dev.sluice.replica.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a partition at one decree. Safe for use by several threads; a cursor is not. */
+/** A consistent view of a partition's rows at one decree. Thread-safe, but its cursors are not. */
 public interface EngineSnapshot extends AutoCloseable {
     /** The stored value of a stored key; null if there is none. */
     byte @Nullable [] get(byte[] key);
@@ -12,10 +12,10 @@ public interface EngineSnapshot extends AutoCloseable {
         return ReadableRows.NOT_IN_MEMORY;
     }
 
-    /** Walks the rows in key order, beginning before the first. */
+    /** Opens a cursor over the rows in key order. It is not positioned yet. */
     Cursor cursor();
 
-    /** The same for who reads all rows once: it reads ahead, and leaves what is in memory to others. */
+    /** Opens a cursor for a full scan, which reads ahead and does not fill the block cache. */
     default Cursor cursorOfAll() {
         return cursor();
     }
@@ -29,7 +29,7 @@ public interface EngineSnapshot extends AutoCloseable {
     @Override
     void close();
 
-    /** A position among the rows that can move in both directions. */
+    /** A bidirectional iterator over rows. */
     interface Cursor extends ForwardCursor {
         /** Moves to the last row at or before the key. */
         void seekForPrevious(byte[] key);
@@ -37,9 +37,9 @@ public interface EngineSnapshot extends AutoCloseable {
         void previous();
     }
 
-    /** A position among the rows. */
+    /** A forward-only iterator over rows. */
     interface ForwardCursor extends AutoCloseable {
-        /** Moves to the first row at or behind the key. */
+        /** Moves to the first row at or after the key. */
         void seek(byte[] key);
 
         boolean isValid();

@@ -39,12 +39,12 @@ final class ExistingRows implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(byte @Nullable [] value) {}
 
-    /** The rows as they are now. */
+    /** Reads from a new snapshot. */
     ExistingRows(RocksDB db, ColumnFamilyHandle family) {
         this(db, family, db.getSnapshot(), true);
     }
 
-    /** @param snapshot released by the caller, after this is closed */
+    /** Reads from the given snapshot, which the caller releases after closing this object. */
     ExistingRows(RocksDB db, ColumnFamilyHandle family, Snapshot snapshot) {
         this(db, family, snapshot, false);
     }

@@ -7,13 +7,13 @@ import java.io.RandomAccessFile;
 import java.nio.file.Path;
 
 /**
- * Whether an SST file says in which session of RocksDB it was written, and its number there. A block cache keeps blocks under these two and
- * the block's place; blocks of files that say neither, as those of RocksDB 6.6, would be taken for each other.
+ * Checks whether an SST file records its RocksDB session id and original file number. The block cache keys blocks by these two and the
+ * offset, so blocks of files without them, such as those written by RocksDB 6.6, would collide.
  */
 final class FileIdentity {
-    /** The properties are written last, before some dozens of bytes that say where they are. */
+    /** The properties are at the end of the file, followed only by a few dozen bytes that locate them. */
     private static final int TAIL_BYTES = 16 << 10;
-    /** Their names without the beginnings, which may be left out if the name before has the same. */
+    /** Suffixes of the property names, because prefix compression may omit their beginnings. */
     private static final String SESSION = "session.identity";
 
     private static final String NUMBER = "riginal.file.number";

@@ -14,17 +14,16 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * From the first to the last key of a file, both included.
+ * The inclusive key range of a file.
  *
- * @param of what a message calls the file
+ * @param of the file's name in error messages
  */
-@SuppressWarnings("ArrayRecordComponent") // compared by its parts only
+@SuppressWarnings("ArrayRecordComponent") // only the components are compared
 record FileKeyRange(String of, byte[] first, byte[] last) {
     /**
-     * The range of an SST file; empty if it has no rows.
+     * Reads the key range of an SST file; empty if it has no rows.
      *
-     * @param options to read it with; if they have a block cache, then the file's index, filter and outer blocks are in it
-     *     afterwards
+     * @param options if they have a block cache, this loads the file's index, filter, and first and last blocks into it
      */
     static Optional<FileKeyRange> ofFile(Path file, Options options) throws RocksDBException {
         try (ReadOptions readOptions = new ReadOptions();
@@ -44,7 +43,7 @@ record FileKeyRange(String of, byte[] first, byte[] last) {
         }
     }
 
-    /** How many rows an SST file has. */
+    /** Returns the number of entries in an SST file. */
     static long rowsOf(Path file, Options options) throws RocksDBException {
         try (SstFileReader reader = new SstFileReader(options)) {
             reader.open(file.toString());
@@ -52,7 +51,7 @@ record FileKeyRange(String of, byte[] first, byte[] last) {
         }
     }
 
-    /** Two of the ranges that meet, in words; empty if there are none. */
+    /** Returns a message that names two overlapping ranges; empty if none overlap. */
     static Optional<String> findOverlap(List<FileKeyRange> ranges) {
         List<FileKeyRange> sorted = new ArrayList<>(ranges);
         sorted.sort(Comparator.comparing(FileKeyRange::first, Arrays::compareUnsigned));

@@ -10,8 +10,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * The rows of one generation: a column family of its own. Who reads pins it, so that its handle is closed, and with it the space
- * of a dropped family freed, after the last reader. It keeps the database open for as long as it lives.
+ * One generation of rows, stored in its own column family. Readers pin it, so that its handle is closed, and the space of a dropped family
+ * freed, only after the last reader. It keeps the database open until then.
  */
 final class Generation {
     private static final String PREFIX = "gen-";
@@ -20,10 +20,10 @@ final class Generation {
     private final ColumnFamilyHandle family;
     private final StallLimits stallLimits = new StallLimits();
     private final Pins pins;
-    /** Of the expired rows removed since the last compaction or the last start. */
+    /** Size of the expired rows removed since the last compaction or restart. */
     private final AtomicLong expiredBytes = new AtomicLong();
 
-    /** @param freed runs once, after the handle was closed */
+    /** Wraps a column family; {@code freed} runs once, after its handle is closed. */
     Generation(long id, ColumnFamilyHandle family, Runnable freed) {
         this.id = id;
         this.family = family;
@@ -33,7 +33,7 @@ final class Generation {
         });
     }
 
-    /** Id of the load that made it; 0 for the one that a replica begins with. */
+    /** Id of the load that created this generation; 0 for the initial one. */
     long id() {
         return id;
     }
@@ -50,7 +50,7 @@ final class Generation {
         return expiredBytes.get();
     }
 
-    /** @param bytes negative once a compaction has reclaimed them */
+    /** Adjusts the count; {@code bytes} is negative once a compaction has reclaimed them. */
     void addExpiredBytes(long bytes) {
         expiredBytes.addAndGet(bytes);
     }
@@ -83,7 +83,7 @@ final class Generation {
         return name.startsWith(PREFIX);
     }
 
-    /** The id in the name of a family that {@link #isFamilyName}. */
+    /** Parses the generation id from the name of a family that satisfies {@link #isFamilyName}. */
     static long id(ColumnFamilyHandle family) throws RocksDBException {
         String name = new String(family.getName(), StandardCharsets.UTF_8);
         try {

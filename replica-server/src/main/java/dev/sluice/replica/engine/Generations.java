@@ -12,24 +12,24 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 
 /**
- * The generations of one partition's rows: which are kept, which of them is read and written, and who works on which. Each that is
- * open keeps the database open.
+ * Tracks the generations of one partition: which are kept, which is current, and which are pinned. Each open generation keeps the database
+ * open.
  */
 final class Generations {
     private final Path directory;
     private final RocksDatabase database;
     private final Pins databasePins;
-    /** All that are published and not dropped, the current one among them. */
+    /** All published generations that are not dropped, including the current one. */
     private final ConcurrentNavigableMap<Long, Generation> published = new ConcurrentSkipListMap<>();
 
-    /** Whose pins keep the database open: those above, hidden ones, and some that were dropped. */
+    /** The published and hidden generations, whose pins must be closed with the engine. */
     private final Set<Generation> open = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
     private volatile Generation current;
     private volatile ServingOrder order;
 
-    /** Those that the database has. */
+    /** Loads the generations that exist in the database. */
     Generations(Path directory, RocksDatabase database, long publishedLoadId) throws RocksDBException {
         this.directory = directory;
         this.database = database;
@@ -43,7 +43,7 @@ final class Generations {
                     ? id == currentId || order.replacedBy().containsKey(id)
                     : id <= publishedLoadId;
             if (!wasPublished) {
-                // Filled for a publish that did not come: it is filled again if it does.
+                // Prepared for a publish that was not applied. It is rebuilt if that publish arrives.
                 database.dropGeneration(found.getKey());
                 found.getValue().close();
             } else {
@@ -62,12 +62,12 @@ final class Generations {
         return made;
     }
 
-    /** What is read and written. */
+    /** The generation that serves reads and writes. */
     Generation current() {
         return current;
     }
 
-    /** Of those that are kept, the current one among them. */
+    /** The ids of the kept generations, including the current one. */
     Set<Long> ids() {
         return published.keySet();
     }
@@ -95,7 +95,7 @@ final class Generations {
         }
     }
 
-    /** Throws if it is not kept. */
+    /** Returns the generation, or throws if it is not kept. */
     Generation require(long id) {
         Generation kept = published.get(id);
         if (kept == null) {
@@ -105,18 +105,18 @@ final class Generations {
         return kept;
     }
 
-    /** A new one without rows, which nobody reads before {@link #switchTo}. */
+    /** Creates an empty generation, which is hidden until {@link #switchTo}. */
     Generation create(long id) throws RocksDBException {
         return opened(id, database.createGeneration(id));
     }
 
-    /** That one is read and written from here on. */
+    /** Makes the generation current. */
     void switchTo(Generation next) {
         published.put(next.id(), next);
         current = next;
     }
 
-    /** Its rows go once nobody works on it any more. */
+    /** Drops the generation. Its space is freed once it is no longer pinned. */
     void drop(Generation generation) throws RocksDBException {
         database.dropGeneration(generation.id());
         open.remove(generation);
@@ -124,32 +124,32 @@ final class Generations {
         published.remove(generation.id(), generation);
     }
 
-    /** The current generation, pinned by the caller from here on. */
+    /** Pins and returns the current generation. The caller must unpin it. */
     Generation pinCurrent() {
         while (true) {
             Generation now = current;
             if (!stopped && now.pins().pin()) {
                 return now;
             }
-            // Either another one has become current meanwhile, or the engine is closed.
+            // Either another generation has become current meanwhile, or the engine is closed.
             if (now == current) {
                 throw new EngineException(directory + ": the engine is closed");
             }
         }
     }
 
-    /** Nobody gets one any more. */
+    /** Rejects further attempts to pin the current generation. */
     void stop() {
         stopped = true;
     }
 
-    /** The database goes once nobody works on any of them. */
+    /** Closes the database once no generation is pinned. */
     void close() {
         open.forEach(each -> each.pins().close());
         databasePins.close();
     }
 
-    /** False if somebody still works on one after that time. */
+    /** Returns false if a generation is still pinned after the timeout. */
     boolean awaitClosed(long timeoutMs) throws InterruptedException {
         return databasePins.awaitFreed(timeoutMs);
     }

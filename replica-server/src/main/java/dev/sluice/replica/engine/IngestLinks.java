@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Second names for staged files, beside the engine: an ingest moves what it takes, and the staged ones are to stay. A name
- * is enough to know a file by its inode later.
+ * Manages hard links to staged files in the engine's directory. An ingest moves its input files, but the staged files must remain. They
+ * also identify already ingested files by inode.
  */
 final class IngestLinks {
     private static final String DIRECTORY = "ingest";
@@ -26,7 +26,7 @@ final class IngestLinks {
         directory = engineDirectory.resolve(DIRECTORY);
     }
 
-    /** Makes the links, in the order of the files; what was linked before is forgotten. */
+    /** Links the files in order, after deleting any earlier links. */
     List<Path> link(List<Path> staged) throws IOException {
         clear();
         files.createDirectories(directory);
@@ -43,7 +43,7 @@ final class IngestLinks {
         files.deleteTree(directory);
     }
 
-    /** True if one of the live files is one of the staged ones, under another name. */
+    /** True if any live file is a hard link to a staged file. */
     static boolean anyIsLive(List<Path> staged, List<Path> live) throws IOException {
         Set<Object> inodes = new HashSet<>();
         for (Path file : staged) {

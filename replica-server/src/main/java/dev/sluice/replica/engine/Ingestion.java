@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the files of loads into the database: ahead of the publish as far as that can be done unseen, the rest under it. To be
- * called by one thread at a time, but for {@link #onWritten}.
+ * Ingests the files of loads. Work that readers cannot see is done ahead of the publish, the rest during it. Not thread-safe, except for
+ * {@link #onWritten}.
  */
 final class Ingestion {
     private static final Logger LOG = LoggerFactory.getLogger(Ingestion.class);
@@ -31,17 +31,17 @@ final class Ingestion {
     private final IngestLinks links;
     private @Nullable Prepared prepared;
 
-    /** Filled and not published: nobody reads it. */
+    /** The generation that is filled but not yet published, and so invisible to readers. */
     private @Nullable Hidden hidden;
 
-    /** Of the load of mode behind that is prepared, or is being prepared, until the next publish; null if there is none. */
+    /** The filter of the {@code behind} load that is prepared or being prepared; null if there is none. Reset by the next publish. */
     private volatile @Nullable BehindFilter filter;
 
     /**
-     * A merge whose files are ready.
+     * A prepared merge.
      *
-     * @param links to ingest; empty if there is nothing to ingest, or it is there
-     * @param rows in all staged files
+     * @param links the files to ingest; empty if there are none or they are already ingested
+     * @param rows total rows in the staged files
      */
     private record Prepared(long loadId, List<Path> stagedFiles, List<Path> links, long rows) {}
 
@@ -57,7 +57,7 @@ final class Ingestion {
         links.clear();
     }
 
-    /** Does what can be done ahead. True if the publish will put files into level 0. */
+    /** Does the work that can precede the publish. Returns true if the publish will add files to level 0. */
     boolean prepare(Publish publish, List<Path> staged) throws RocksDBException {
         switch (publish.mode()) {
             case MERGE -> {
@@ -70,7 +70,7 @@ final class Ingestion {
         return false;
     }
 
-    /** Makes the load's rows ready under the generation that is current once it is published. */
+    /** Ingests the load if necessary, and returns the generation that is current after the publish. */
     Generation take(Publish publish, List<Path> staged) throws RocksDBException {
         if (publish.mode() != LoadMode.REPLACE) {
             dropHidden(); // left by a replace that was never published
@@ -81,16 +81,16 @@ final class Ingestion {
             case REPLACE -> fill(publish, staged);
             case ROLLBACK -> generations.require(publish.rollbackTo());
         };
-        filter = null; // it has compared with rows that are no longer current
+        filter = null; // it was computed against rows that are no longer current
         return next;
     }
 
-    /** What was filled is current now. */
+    /** Called after a generation switch, which leaves no hidden generation. */
     void onSwitched() {
         hidden = null;
     }
 
-    /** Rows are written while a load from behind may be on its way; by the thread that applies them. */
+    /** Passes written keys to the filter of a pending {@code behind} load. Called by the thread that applies mutations. */
     void onWritten(List<RowChange> rows) {
         BehindFilter watching = filter;
         if (watching != null) {
@@ -108,8 +108,8 @@ final class Ingestion {
         try {
             boolean there = IngestLinks.anyIsLive(staged, liveFiles());
             List<Path> linked = relink(there ? List.of() : staged);
-            // An ingest opens every file, with index and filter: if the file has an identity, they are in the cache
-            // now.
+            // Warm the block cache with the indexes and filters that the ingest reads. This works only for files with
+            // an identity.
             rangesOf(linked);
             ready = new Prepared(publish.loadId(), List.copyOf(staged), linked, rowsOf(staged));
         } catch (IOException | RocksDBException e) {
@@ -136,7 +136,7 @@ final class Ingestion {
         return rows;
     }
 
-    /** Rows that the load brings into the generation that is current; 0 if it makes another one current. */
+    /** Number of rows that the load adds to the current generation; 0 if it switches generations. */
     long rowsAdded(Publish publish, List<Path> staged) throws RocksDBException {
         try {
             return switch (publish.mode()) {
@@ -149,7 +149,7 @@ final class Ingestion {
         }
     }
 
-    /** Of those files that have rows. */
+    /** Returns the key ranges of the non-empty files. */
     List<FileKeyRange> rangesOf(List<Path> files) throws RocksDBException, IOException {
         List<FileKeyRange> ranges = new ArrayList<>(files.size());
         for (Path file : files) {
@@ -173,7 +173,7 @@ final class Ingestion {
             List<Path> linked = relink(staged);
             BehindFilter made =
                     new BehindFilter(database, generations.current().family(), publish.loadId(), staged, expiryNow);
-            // Before it runs: it hears of later writes, and its snapshot has the earlier ones.
+            // Register first: the filter is notified of later writes, and its snapshot has the earlier ones.
             filter = made;
             made.run(linked);
             isComplete = true;
@@ -219,11 +219,11 @@ final class Ingestion {
         }
         steps.reached(Step.LINKED);
         Generation next = generations.create(publish.loadId());
-        // Also if the files cannot be ingested: then the next try drops it.
+        // Set before the ingest, so that the next attempt drops the generation if this one fails.
         hidden = new Hidden(next, List.of());
         steps.reached(Step.BEFORE_INGEST);
         if (!linked.isEmpty()) {
-            // Files that overlap each other are levels above one another.
+            // Overlapping files are stacked in separate levels, and may fill level 0.
             liftStallLimitsFor(next, publish, linked);
             ingest(next, linked);
         }
@@ -241,7 +241,7 @@ final class Ingestion {
         }
     }
 
-    /** Makes room for the files that were prepared, as far as level 0 has none. */
+    /** Lifts the write stall limits if the prepared files could reach them. */
     void liftStallLimits(Publish publish) throws RocksDBException {
         Prepared ready = prepared;
         if (ready != null && ready.loadId() == publish.loadId()) {
@@ -260,7 +260,7 @@ final class Ingestion {
     private Generation ingestIntoCurrent(Publish publish, List<Path> files) throws RocksDBException {
         Generation current = generations.current();
         if (!files.isEmpty()) {
-            // A flush since it was prepared may have set them again.
+            // A flush since the preparation may have restored the limits.
             liftStallLimitsFor(current, publish, files);
         }
         steps.reached(Step.BEFORE_INGEST);
@@ -269,14 +269,14 @@ final class Ingestion {
         }
         LOG.info("{}: load {}: {} files ingested", directory, publish.loadId(), files.size());
         steps.reached(Step.INGESTED);
-        // The links were moved away.
+        // The ingest has moved the links.
         prepared = null;
         filter = null;
         return current;
     }
 
     private void ingest(Generation target, List<Path> linked) throws RocksDBException {
-        // Never with write_global_seqno: it would write into the staged files.
+        // Never enable write_global_seqno: it would modify the staged files.
         try (IngestExternalFileOptions options = new IngestExternalFileOptions()
                 .setMoveFiles(true)
                 .setSnapshotConsistency(true)

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the rows of an engine on demand, one such compaction at a time, and cuts it short. One that waits for a thread of
- * RocksDB, which all engines share, is cut short when it has that.
+ * Runs and cancels the manual compactions of an engine, one at a time. A compaction that is queued for one of RocksDB's shared threads
+ * notices the cancellation only once it gets a thread.
  */
 final class LevelCompaction {
     private static final Logger LOG = LoggerFactory.getLogger(LevelCompaction.class);
@@ -27,7 +27,7 @@ final class LevelCompaction {
     private @Nullable CompactRangeOptions running;
     private boolean closed;
 
-    /** @param publishing held by whoever publishes, and then cuts short what must not go on beside that */
+    /** Creates the compactor. {@code publishing} is the lock held by a publish, which cancels the compaction of a replaced generation. */
     LevelCompaction(Path directory, RocksDatabase database, Lock publishing) {
         this.directory = directory;
         this.database = database;
@@ -35,8 +35,7 @@ final class LevelCompaction {
     }
 
     /**
-     * About so many bytes are written before those that they take the place of are given back: level 0 goes down in one piece, all
-     * else in pieces of a size of its own.
+     * Estimates the temporary disk space of a compaction. Level 0 is compacted in one piece, the other levels in pieces of limited size.
      */
     long bytes(Generation target, boolean rewritesLast) throws RocksDBException {
         List<LiveFileMetaData> files = database.filesOf(target.family());
@@ -70,16 +69,16 @@ final class LevelCompaction {
     /**
      * See {@link Engine#compact}; the caller has pinned the generation.
      *
-     * @param isCurrent whether the generation still is; asked while nobody publishes
+     * @param isCurrent whether the generation is still current; evaluated under the publish lock
      */
     void compact(Generation target, BooleanSupplier isCurrent, int targetLevel, boolean rewritesLast)
             throws RocksDBException {
         boolean isForced = rewritesLast || isFragmented(database.filesOf(target.family()));
         try (CompactRangeOptions options = new CompactRangeOptions()
-                // Else no other compaction of this engine runs, and level 0 fills up.
+                // Otherwise no other compaction of this engine runs, and level 0 fills up.
                 .setExclusiveManualCompaction(false)
                 .setAllowWriteStall(false)
-                // Else RocksDB does not look at it later.
+                // Must be set up front, or RocksDB ignores a later cancellation.
                 .setCanceled(false)
                 .setBottommostLevelCompaction(
                         isForced ? BottommostLevelCompaction.kForceOptimized : BottommostLevelCompaction.kSkip)) {
@@ -100,13 +99,13 @@ final class LevelCompaction {
         }
     }
 
-    /** Cuts short what runs; none begins from here on. */
+    /** Cancels the running compaction and rejects new ones. */
     synchronized void close() {
         closed = true;
         cut();
     }
 
-    /** Cuts short what runs. */
+    /** Cancels the running compaction. */
     synchronized void cut() {
         CompactRangeOptions now = running;
         if (now != null) {
@@ -137,7 +136,7 @@ final class LevelCompaction {
         running = null;
     }
 
-    /** RocksDB moves the result to a level last, and does not if there are rows on the way. */
+    /** True if only the final move to the target level failed, which happens when levels in between hold rows. */
     private static boolean isOnlyMissingTheLevel(RocksDBException e, int targetLevel) {
         return targetLevel != Engine.ANY_LEVEL
                 && e.getStatus() != null

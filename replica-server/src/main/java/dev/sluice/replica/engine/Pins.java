@@ -2,21 +2,19 @@ package dev.sluice.replica.engine;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * Counts who uses something native, so that it is freed after the last of them: a use after that kills the process.
- */
+/** A reference count for a native resource, which is freed after its last user. A use after free would crash the process. */
 final class Pins {
     private final Runnable free;
     private int users;
     private boolean closed;
     private boolean freed;
 
-    /** @param free runs once: when closed and no longer used */
+    /** Creates an open count; {@code free} runs once, when it is closed and unused. */
     Pins(Runnable free) {
         this.free = free;
     }
 
-    /** Begins a use; false if it was closed. */
+    /** Acquires a reference. Returns false if already closed. */
     synchronized boolean pin() {
         if (closed) {
             return false;
@@ -36,7 +34,7 @@ final class Pins {
         }
     }
 
-    /** No new uses; frees now or after the last one. May be called again. */
+    /** Rejects new references, and frees the resource now or after the last unpin. Idempotent. */
     void close() {
         boolean now;
         synchronized (this) {
@@ -48,7 +46,7 @@ final class Pins {
         }
     }
 
-    /** Waits until it is closed, no longer used, and freed; false if the time is over before. */
+    /** Waits until the resource is freed. Returns false on timeout. */
     synchronized boolean awaitFreed(long timeoutMs) throws InterruptedException {
         long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         long leftMs = timeoutMs;

@@ -2,20 +2,17 @@ package dev.sluice.replica.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** Rows of one partition that can be read: an engine's as they are now, or as they were at an epoch. Safe for use by several threads. */
+/** Read access to a partition's rows, either current or as of an epoch. Thread-safe. */
 public interface ReadableRows {
-    /** The stored value of a stored key; null if there is none. Expiry is the caller's business. */
+    /** Returns the stored value of a stored key, or null if there is none. The caller checks expiry. */
     byte @Nullable [] get(byte[] key);
 
-    /** What {@link #getFromMemory} answers, this very array, if only the disk could tell; no stored value is empty. */
+    /** Returned by {@link #getFromMemory} if a disk read is needed. Compare by identity; no stored value is empty. */
     byte[] NOT_IN_MEMORY = {};
 
-    /**
-     * As {@link #get}, but without the disk, so that a thread that must not wait may ask; {@link #NOT_IN_MEMORY} if memory
-     * alone cannot tell.
-     */
+    /** Like {@link #get}, but without disk I/O, for threads that must not block. Returns {@link #NOT_IN_MEMORY} on a cache miss. */
     byte @Nullable [] getFromMemory(byte[] key);
 
-    /** A view of the rows as they are now. Close it: it holds native memory and keeps old files. */
+    /** Takes a snapshot. The caller must close it, because it holds native memory and pins obsolete files. */
     EngineSnapshot snapshot();
 }

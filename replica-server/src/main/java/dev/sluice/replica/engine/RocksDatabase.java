@@ -35,8 +35,8 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * An open RocksDB with our column families, and the internal state in it: a family for each generation of rows, {@code
- * internal} for numbers about them. RocksDB's own log is off; the families are flushed together.
+ * An open RocksDB with one column family per generation, and the family {@code internal} for metadata. RocksDB's WAL is disabled, and the
+ * families are flushed atomically.
  */
 final class RocksDatabase implements AutoCloseable {
     static final long FORMAT_VERSION = 1;
@@ -44,17 +44,17 @@ final class RocksDatabase implements AutoCloseable {
     private static final String INTERNAL = "internal";
     private static final byte[] SERVING_ORDER = "serving_order".getBytes(StandardCharsets.US_ASCII);
 
-    /** A number about the rows that is kept in the internal family, under its name. */
+    /** A numeric metadata entry in the internal family, keyed by its name. */
     enum Fact {
         FORMAT,
         DECREE,
         GENERATION,
         PUBLISHED_LOAD,
-        /** The last that ended. */
+        /** The last ended epoch. */
         EPOCH,
-        /** Rows written to the current generation since it became that. */
+        /** Rows written since the last generation switch. */
         WRITES_SINCE_SWITCH,
-        /** Of the last compaction that was asked for and has finished: with what, and when. */
+        /** Trigger and completion time of the last manual compaction. */
         COMPACTED_FOR,
         COMPACTED_AT;
 
@@ -67,7 +67,7 @@ final class RocksDatabase implements AutoCloseable {
     private final RocksDB db;
     private final ColumnFamilyHandle other;
     private final ColumnFamilyHandle internal;
-    /** By id; a family is made or dropped under the write lock, and flushed under the read lock. */
+    /** By generation id. Families are created and dropped under the write lock, and flushed under the read lock. */
     private final NavigableMap<Long, ColumnFamilyHandle> generations = new TreeMap<>();
 
     private final ReadWriteLock generationsLock = new ReentrantReadWriteLock();
@@ -78,7 +78,6 @@ final class RocksDatabase implements AutoCloseable {
     private final WriteOptions writeOrNot =
             new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
 
-    /** The last flush did. */
     private volatile boolean flushFailed;
 
     private volatile long backgroundErrorsSeen;
@@ -110,7 +109,9 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Opens or makes the database; {@link EngineException} on damage or a newer format. Takes over the settings. */
+    /**
+     * Opens or creates the database, and takes ownership of the settings. Throws {@link EngineException} on corruption or a newer format.
+     */
     static RocksDatabase open(Path directory, RocksSettings settings, boolean readOnly) {
         try {
             return openChecked(directory, settings, readOnly);
@@ -147,7 +148,7 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Families that are there, and those that a new database needs. A directory that lost its root file is damage. */
+    /** Returns the existing column families, plus those that a new database needs. Throws if CURRENT is missing but SST files exist. */
     private static List<String> existingFamilies(Path directory) throws RocksDBException, IOException {
         Files.createDirectories(directory);
         List<String> names = new ArrayList<>();
@@ -164,12 +165,12 @@ final class RocksDatabase implements AutoCloseable {
                         null);
             }
         } else if (holdsTables(directory)) {
-            // A new database has its root file before its first table.
+            // A new database writes CURRENT before its first SST file.
             throw new EngineException(directory + ": CURRENT is missing, but there are tables");
         } else {
             names.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
         }
-        // Missing in a database whose making was cut short: nothing is in it.
+        // These families may be missing if creation was interrupted, in which case the database is empty.
         if (!holdsTables(directory)) {
             if (!names.contains(INTERNAL)) {
                 names.add(INTERNAL);
@@ -219,7 +220,7 @@ final class RocksDatabase implements AutoCloseable {
                 put(batch, Fact.FORMAT, FORMAT_VERSION);
                 write(batch);
             }
-            // Durable with the first rows: until then there is nothing that a format could be of.
+            // No flush is needed: the format version becomes durable with the first rows.
         }
     }
 
@@ -237,7 +238,7 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Makes the empty family of a new generation. */
+    /** Creates the empty column family of a new generation. */
     ColumnFamilyHandle createGeneration(long id) throws RocksDBException {
         generationsLock.writeLock().lock();
         try {
@@ -272,7 +273,7 @@ final class RocksDatabase implements AutoCloseable {
                 .toList();
     }
 
-    /** Of all generations. */
+    /** The total size of all generations. */
     EngineSize size() throws RocksDBException {
         long tables = 0;
         generationsLock.readLock().lock();
@@ -306,7 +307,7 @@ final class RocksDatabase implements AutoCloseable {
         return value != null && Tombstone.matches(value) && allowsBehind() ? null : value;
     }
 
-    /** What a compaction below level 0 takes at a time, about. */
+    /** Approximate maximum input size of one compaction below level 0. */
     long pieceBytes() {
         return settings.rows().maxCompactionBytes();
     }
@@ -322,17 +323,17 @@ final class RocksDatabase implements AutoCloseable {
         return settings.rows().numLevels() - 1;
     }
 
-    /** To read a file that is none of the database: with its cache, if that can tell the file's blocks from those of others. */
+    /** Options for reading an external SST file. They use the block cache only if the file's cache keys are unique. */
     Options fileOptions(Path file) throws IOException {
         return FileIdentity.isIn(file) ? settings.files() : settings.filesWithoutIdentity();
     }
 
-    /** To read any file without the block cache. */
+    /** Options for reading any SST file without the block cache. */
     Options uncachedFileOptions() {
         return settings.filesWithoutIdentity();
     }
 
-    /** To write a file like those of the rows. */
+    /** Options for writing an SST file in the format of the generations. */
     Options newFileOptions() {
         return settings.files();
     }
@@ -346,12 +347,12 @@ final class RocksDatabase implements AutoCloseable {
         return readAll;
     }
 
-    /** The number as it is now; 0 if it was never written. */
+    /** Reads the current value; 0 if it was never written. */
     long read(Fact fact) throws RocksDBException {
         return read(fact, readAll);
     }
 
-    /** The number that a crash would leave. */
+    /** Reads the flushed value, which would survive a crash. */
     long readPersisted(Fact fact) throws RocksDBException {
         return read(fact, readPersisted);
     }
@@ -373,20 +374,19 @@ final class RocksDatabase implements AutoCloseable {
         batch.put(internal, SERVING_ORDER, order.encode(publishedLoadId));
     }
 
-    /** Waits while flushes or compactions are behind. */
+    /** Blocks during a write stall. */
     void write(WriteBatch batch) throws RocksDBException {
         db.write(writeOptions, batch);
     }
 
-    /** Fails with status {@code Incomplete} where {@link #write} waits. */
+    /** Fails with status {@code Incomplete} where {@link #write} would block. */
     void writeWithoutWaiting(WriteBatch batch) throws RocksDBException {
         db.write(writeOrNot, batch);
     }
 
     /**
-     * All families, or a crash leaves none of it. After an error it fails without a try until RocksDB takes writes again. It takes up
-     * its work by itself once a full disk has room, but first waits until no flush is left to do; one that it is asked for before
-     * that is tried for ever, and closing waits for ever, too.
+     * Flushes all families atomically. After an error it fails fast until RocksDB accepts writes again. RocksDB recovers by itself once a
+     * full disk has space, but first waits for pending flushes. A flush requested before that is retried forever, and closing hangs too.
      */
     void flush() throws RocksDBException {
         if (flushFailed) {

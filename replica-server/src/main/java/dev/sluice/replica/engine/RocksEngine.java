@@ -21,12 +21,12 @@ import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 
 /**
- * One partition's rows in a RocksDB of their own.
+ * Stores one partition's rows in its own RocksDB instance.
  *
- * <p>RocksDB makes an ingest durable at once and alone; decree and token follow with the next flush. So a crash may leave an
- * ingest whose publish is going to be applied again: a live file that is a staged one, by inode, says so. Rows that were
- * applied before the publish and are lost in such a crash do not lie inside the ingested ranges (RocksDB flushes those that
- * do before it ingests), so that applying them again, later than the ingest, changes nothing.
+ * <p>An ingest is durable immediately, but the decree and the published load id only after the next flush. After a crash, the publish of an
+ * ingested load may therefore be replayed; this is detected by a live file with the inode of a staged file. Earlier writes lost in such a
+ * crash are outside the ingested key ranges, because RocksDB flushes overlapping ones before it ingests. Replaying them after the ingest
+ * therefore gives the same result.
  */
 final class RocksEngine implements Engine {
     private final Path directory;
@@ -38,10 +38,10 @@ final class RocksEngine implements Engine {
     private final Ingestion ingestion;
     private final WasteSurvey waste;
     private final FileVerifier verifier;
-    /** Of what works on more than one generation: all of their handles stay until the last of it has ended. */
+    /** Pinned by operations that span generations. All column family handles stay open until the last of them ends. */
     private final Pins works;
 
-    /** Held by a publish, its preparation, and a checkpoint: the copy must not have an ingest without its token. */
+    /** Held by a publish, its preparation and a checkpoint. A checkpoint must not contain an ingest without its published load id. */
     private final ReentrantLock publishing = new ReentrantLock();
 
     private volatile long appliedDecree;
@@ -158,7 +158,7 @@ final class RocksEngine implements Engine {
         }
     }
 
-    /** Only a rollback asks for it, and there is none before the first switch. */
+    /** The write count matters only for a rollback, which is impossible before the first generation switch. */
     private boolean countsWrites(Generation target) {
         return target.id() != 0 || generations.ids().size() > 1;
     }
@@ -179,7 +179,7 @@ final class RocksEngine implements Engine {
                     removed++;
                     freedBytes += key.length + value.length;
                 } else if (value.length > StoredValue.HEADER_BYTES) {
-                    // Not the same as a row that was removed: a row from behind may take its place.
+                    // Keep the header: unlike a deleted row, an expired row may be overwritten by a behind load.
                     batch.put(target.family(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
                     removed++;
                     freedBytes += value.length - StoredValue.HEADER_BYTES;
@@ -213,7 +213,7 @@ final class RocksEngine implements Engine {
         }
     }
 
-    /** Leaves it to the next flush while a publish, or its preparation, is under way. */
+    /** Restores the write stall limits, unless a publish or its preparation is running. The next flush then does it. */
     private void settleStallLimits() throws RocksDBException {
         if (publishing.tryLock()) {
             try {
@@ -232,14 +232,14 @@ final class RocksEngine implements Engine {
                 boolean fillsLevel0 = false;
                 publishing.lock();
                 try {
-                    // It may have been published meanwhile: links made then would hold the space for nothing.
+                    // Check again under the lock: links created after the publish would only waste space.
                     if (publish.loadId() > publishedLoadId) {
                         fillsLevel0 = ingestion.prepare(publish, staged);
                     }
                 } finally {
                     publishing.unlock();
                 }
-                // After the rest: an ingest stops writes to flush those that came in between.
+                // Flush last, because an ingest blocks writes while it flushes the rows written since.
                 if (publishWouldFlush()) {
                     flush();
                 }
@@ -259,7 +259,7 @@ final class RocksEngine implements Engine {
         }
     }
 
-    /** Not where only numbers about the rows are in memory, as in an app that nobody writes to. */
+    /** False if only metadata other than a publish is unflushed, as in an app without writes. */
     private boolean publishWouldFlush() throws RocksDBException {
         Generation target = generations.pinCurrent();
         try {
@@ -286,7 +286,7 @@ final class RocksEngine implements Engine {
                         database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
                     }
                     if (database.readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId) {
-                        // Else a crash could apply the load before this one again, above it.
+                        // Otherwise a crash could replay the previous load on top of this one.
                         database.flush();
                     }
                     next = ingestion.take(publish, staged);
@@ -371,7 +371,7 @@ final class RocksEngine implements Engine {
                 return false;
             }
             if (database.readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId) {
-                // A family is dropped at once: what a crash leaves must not say that it is the current one.
+                // A drop is durable immediately, so the durable metadata must not name this generation as current.
                 database.flush();
             }
             generations.drop(generations.require(id));
@@ -412,7 +412,7 @@ final class RocksEngine implements Engine {
             // RocksDB gives an empty value if a file is not open yet, as after an ingest.
             return value == null || value.length > 0 ? database.hideTombstone(value) : NOT_IN_MEMORY;
         } catch (RocksDBException e) {
-            // A block is not in memory, or is damaged: whoever reads it with the disk finds out which.
+            // A block is uncached or corrupt. The fallback read from disk finds out which.
             return NOT_IN_MEMORY;
         }
     }
@@ -451,7 +451,7 @@ final class RocksEngine implements Engine {
         pin();
         publishing.lock();
         try (Checkpoint checkpoint = Checkpoint.create(database.db())) {
-            // RocksDB reports a missing file like a full disk, and the learner would ask again for ever.
+            // RocksDB reports a missing file like a full disk, and the learner would retry forever.
             verifier.verifyMetadata();
             database.flush();
             steps.reached(Step.CHECKPOINT_FLUSHED);
@@ -589,7 +589,7 @@ final class RocksEngine implements Engine {
         return generations.awaitClosed(timeoutMs);
     }
 
-    /** Rows may have been applied while the copy was made: only the copy knows where it stands. */
+    /** Reads the decree from the checkpoint itself, because mutations may have been applied while it was created. */
     private long decreeOf(Path checkpoint) {
         try (RocksDatabase copy = RocksDatabase.open(checkpoint, settings.get(), true)) {
             return copy.read(Fact.DECREE);
@@ -602,7 +602,7 @@ final class RocksEngine implements Engine {
         writesSinceSwitch = 0;
         generations.switchTo(next);
         ingestion.onSwitched();
-        compaction.cut(); // of rows that are not current any more
+        compaction.cut(); // it works on a generation that is no longer current
     }
 
     private void pin() {

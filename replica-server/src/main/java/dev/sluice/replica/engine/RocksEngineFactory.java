@@ -17,12 +17,12 @@ import org.rocksdb.WriteBufferManager;
 /** Opens RocksDB engines that share one block cache, one budget of write buffers and one rate limiter. */
 public final class RocksEngineFactory implements EngineFactory {
     /**
-     * For all engines of the process. A publish flushes every partition of an app at once, while writes wait, and a flush
-     * mostly waits for the disk.
+     * Shared by all engines of the process. A publish flushes every partition of an app at once while writes wait, and flushes are
+     * I/O-bound.
      */
     private static final int FLUSH_THREADS = 8;
 
-    /** The cache then grows its table with what it holds, instead of being sized for one size of block. */
+    /** Makes the cache grow its table dynamically instead of assuming one block size. */
     private static final long ENTRY_CHARGE_UNKNOWN = 0;
 
     private static final int SHARD_BITS_BY_CAPACITY = -1;
@@ -48,10 +48,10 @@ public final class RocksEngineFactory implements EngineFactory {
     }
 
     /**
-     * Opens engines that can be made to halt the process.
+     * Creates a factory whose engines support fault injection.
      *
-     * @param faults has the points of {@link #faultPoints}
-     * @param openFilesMax of one engine, about
+     * @param faults must contain the points of {@link #faultPoints}
+     * @param openFilesMax approximate limit of open files per engine
      */
     public RocksEngineFactory(EngineOptions options, FaultPoints faults, int openFilesMax) {
         this(
@@ -60,7 +60,7 @@ public final class RocksEngineFactory implements EngineFactory {
                 openFilesMax);
     }
 
-    /** The names of the steps at which a fault may be put. */
+    /** The names of the engine's fault injection points. */
     public static List<String> faultPoints() {
         return Arrays.stream(StepListener.Step.values())
                 .map(RocksEngineFactory::pointName)
@@ -75,7 +75,7 @@ public final class RocksEngineFactory implements EngineFactory {
         this.options = options;
         this.openFilesMax = openFilesMax;
         this.steps = steps;
-        // Reads do not wait for each other in this cache, as they do for the order of use in an LRU cache.
+        // Lookups in this cache do not contend for a lock, as they do in an LRU cache.
         blockCache =
                 new HyperClockCache(options.blockCacheBytes(), ENTRY_CHARGE_UNKNOWN, SHARD_BITS_BY_CAPACITY, false);
         writeBuffers = new WriteBufferManager(options.writeBufferBytesTotal(), blockCache);

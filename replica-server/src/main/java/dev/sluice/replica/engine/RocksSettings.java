@@ -19,9 +19,9 @@ import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.WriteBufferManager;
 
-/** The RocksDB options of one engine; they live as long as it does. */
+/** Owns the native RocksDB option objects of one engine, which must stay open as long as the engine. */
 final class RocksSettings implements AutoCloseable {
-    /** From here on RocksDB compacts level 0. */
+    /** The number of level 0 files that triggers a compaction. */
     static final int LEVEL0_COMPACTION_FILES = 4;
 
     /** The size of the files that a compaction writes. */
@@ -35,13 +35,13 @@ final class RocksSettings implements AutoCloseable {
 
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final int BLOCK_BYTES = 16 << 10;
-    /** What stands in files is chosen here and not by the library, so that a newer one writes what an older one reads. */
+    /** Pinned, so that a newer RocksDB writes files that an older one can read. */
     private static final int TABLE_FORMAT = 7;
 
     private static final int WRITE_BUFFERS_PER_FAMILY_MAX = 4;
     /**
-     * A write buffer takes memory in pieces of this size, and all engines of a node share one budget. With RocksDB's own 1 MiB a
-     * hundred engines with a row each have used it up, and every write makes one of them flush.
+     * The arena block size of a memtable. All engines of a node share one budget, which a hundred engines with one row each would exhaust
+     * at RocksDB's default of 1 MiB. Every write would then force a flush.
      */
     private static final long WRITE_BUFFER_PIECE_BYTES = 64 << 10;
 
@@ -61,7 +61,7 @@ final class RocksSettings implements AutoCloseable {
         database = own(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
-                // Rows and the decree at which they stand are in different column families: both or neither.
+                // Rows and their decree are in different column families, and must become durable together.
                 .setAtomicFlush(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setEnv(Env.getDefault())
@@ -87,7 +87,7 @@ final class RocksSettings implements AutoCloseable {
         BlockBasedTableConfig tables = tableFormat()
                 .setBlockCache(blockCache)
                 .setBlockSize(BLOCK_BYTES)
-                // A point read finds its place in a block by hash, without searching it.
+                // Point reads use a hash index within a block instead of a binary search.
                 .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
                 .setCacheIndexAndFilterBlocks(true)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
@@ -106,7 +106,7 @@ final class RocksSettings implements AutoCloseable {
                 .setTableFormatConfig(tableFormat().setBlockCache(blockCache));
     }
 
-    /** Everything by which RocksDB compacts on age, size or count is set here, so that a new default changes nothing. */
+    /** Sets every compaction trigger explicitly, so that changed RocksDB defaults have no effect. */
     private ColumnFamilyOptions family() {
         return own(new ColumnFamilyOptions())
                 .setArenaBlockSize(WRITE_BUFFER_PIECE_BYTES)
@@ -140,12 +140,12 @@ final class RocksSettings implements AutoCloseable {
         return rows;
     }
 
-    /** To read a file as the families of rows do, with their cache; only one that has an identity, see {@link FileIdentity}. */
+    /** Options for reading a file through the shared block cache. Only for files with an identity, see {@link FileIdentity}. */
     Options files() {
         return files;
     }
 
-    /** To read any file, without a cache. */
+    /** Options for reading any file, without a cache. */
     Options filesWithoutIdentity() {
         return filesWithoutIdentity;
     }

@@ -10,7 +10,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
-/** A RocksDB snapshot of the generation that was current. It keeps that one and the engine open, and its cursors keep it open. */
+/** A RocksDB snapshot of one generation. It pins the generation and the engine, and is itself pinned by its cursors. */
 final class RocksSnapshot implements EngineSnapshot {
     private static final long READ_AHEAD_BYTES = 1024 * 1024;
 
@@ -23,7 +23,7 @@ final class RocksSnapshot implements EngineSnapshot {
     private final ReadOptions all;
     private final Pins pins = new Pins(this::free);
 
-    /** @param generation pinned by the caller; this unpins it */
+    /** Takes over the caller's pin on {@code generation}. */
     RocksSnapshot(Path directory, RocksDatabase database, Generation generation) {
         this.directory = directory;
         this.database = database;
@@ -183,14 +183,14 @@ final class RocksSnapshot implements EngineSnapshot {
             }
         }
 
-        /** RocksDB itself does not check, and kills the process. */
+        /** RocksDB does not check this, and would crash the process. */
         private void requireRow() {
             if (!isValid()) {
                 throw new NoSuchElementException("the cursor is at no row");
             }
         }
 
-        /** The end of the rows and an error look alike until asked. */
+        /** An iterator is invalid both at the end and after an error; only its status tells them apart. */
         private void requireUndamaged() {
             if (iterator.isValid()) {
                 return;

@@ -10,8 +10,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Keeps an ingest from stopping writes. RocksDB slows writes down when level 0 has many files, and an ingest over existing
- * rows puts all of its files there at once; so the limits are lifted around it, until compaction has caught up.
+ * Prevents an ingest from causing write stalls. RocksDB throttles writes when level 0 has many files, and an ingest that overlaps existing
+ * rows puts all its files there. The limits are therefore lifted until compaction has caught up.
  */
 final class StallLimits {
     static final int SLOWDOWN_FILES = 20;
@@ -23,10 +23,10 @@ final class StallLimits {
     private boolean lifted;
     private int holders;
 
-    /** More rows than this may make compaction fall behind as far as the limits of pending bytes. */
+    /** An ingest larger than this may push compaction to the limits on pending bytes. */
     private static final long FEW_BYTES = 1L << 30;
 
-    /** Lifts them if files that come now could reach them. To set options costs as much as to take in a small file. */
+    /** Lifts the limits only if the files could reach them, because setting options costs as much as ingesting a small file. */
     synchronized void liftFor(RocksDB db, ColumnFamilyHandle family, List<Path> files)
             throws RocksDBException, IOException {
         long bytes = 0;
@@ -46,7 +46,7 @@ final class StallLimits {
         }
     }
 
-    /** Lifts them until {@link #release}, whatever is settled meanwhile. */
+    /** Lifts the limits and prevents them from being restored until {@link #release}. */
     synchronized void hold(RocksDB db, ColumnFamilyHandle family) throws RocksDBException {
         lift(db, family);
         holders++;
@@ -56,7 +56,7 @@ final class StallLimits {
         holders--;
     }
 
-    /** Sets the limits again if they would not stop anybody now. Not while an ingest is under way: its files are not in level 0 yet. */
+    /** Restores the limits if they would not stall writes. Must not be called during an ingest, whose files are not in level 0 yet. */
     synchronized void settle(RocksDB db, ColumnFamilyHandle family) throws RocksDBException {
         if (lifted
                 && holders == 0
@@ -67,7 +67,7 @@ final class StallLimits {
         }
     }
 
-    /** After opening: a crash may have come before compaction was done. */
+    /** Called after opening, because a crash may have interrupted the compaction that follows an ingest. */
     void liftIfCrowded(RocksDB db, ColumnFamilyHandle family) throws RocksDBException {
         if (level0Files(db, family) >= SLOWDOWN_FILES / 2) {
             lift(db, family);

@@ -1,11 +1,11 @@
 package dev.sluice.replica.engine;
 
-/** Hears that the engine stands between two durable steps. For tests, which crash there, and for drills. */
+/** Notified between the durable steps of an engine, so that tests and drills can inject crashes. */
 @FunctionalInterface
 interface StepListener {
     StepListener NONE = step -> {};
 
-    /** What the engine has just done, or is about to do. The twin has the same steps. */
+    /** The step that the engine has just completed or is about to start. The in-memory test engine has the same steps. */
     enum Step {
         APPLIED,
         BEFORE_FLUSH,

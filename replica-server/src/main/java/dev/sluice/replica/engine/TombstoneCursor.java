@@ -47,7 +47,7 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
 
     private boolean closed;
 
-    /** @param options name the snapshot, and stay open until {@code onClose} has run */
+    /** Opens the cursor. {@code options} specify the snapshot, and must stay open until {@code onClose} has run. */
     TombstoneCursor(Path directory, RocksDB db, ColumnFamilyHandle family, ReadOptions options, Runnable onClose) {
         this.directory = directory;
         this.onClose = onClose;

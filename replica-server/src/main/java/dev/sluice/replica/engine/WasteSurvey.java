@@ -17,7 +17,7 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.TableProperties;
 
-/** Collects the figures of a generation's files that {@link Waste} decides on. */
+/** Collects the file statistics of a generation that {@link Waste} evaluates. */
 final class WasteSurvey {
     private final RocksDatabase database;
     /** Obsolete entries of the live files that were read, by file name. */

@@ -1,7 +1,7 @@
 /**
- * The storage engine of one partition: rows, the decree that they stand at, and exactly-once ingest.
+ * The storage engine of one partition: its rows, its applied decree, and exactly-once ingest.
  *
- * <p>The seam is {@link dev.sluice.replica.engine.Engine}; RocksDB stands behind it in a server.
+ * <p>Read {@link dev.sluice.replica.engine.Engine} first. Servers use its RocksDB implementation.
  */
 @NullMarked
 package dev.sluice.replica.engine;

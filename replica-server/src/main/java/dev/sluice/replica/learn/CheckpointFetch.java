@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches checkpoints of primaries into directories. What a broken fetch has left there is not fetched again if the primary's
- * next checkpoint has it too. Safe for use by several threads; no thread waits for the network.
+ * Downloads RocksDB checkpoints from primaries. Data left by an interrupted download is reused if the next checkpoint has the same files.
+ * Thread-safe; no thread blocks on the network.
  */
 public final class CheckpointFetch {
     final RpcClient rpc;
@@ -33,9 +33,11 @@ public final class CheckpointFetch {
     private int running;
 
     /**
-     * @param timer for what is tried again
-     * @param disk runs what reads and writes files, and waits for the throttle
-     * @param concurrentMax fetches at once; more wait
+     * Creates the downloader.
+     *
+     * @param timer schedules retries
+     * @param disk runs file I/O and waits for the throttle
+     * @param concurrentMax maximum number of concurrent downloads; further ones are queued
      */
     public CheckpointFetch(
             RpcClient rpc,
@@ -54,23 +56,22 @@ public final class CheckpointFetch {
         this.concurrentMax = concurrentMax;
     }
 
-    /** Reserves what is to be written into a directory. Throws, with the numbers, if the disk has no room for it. */
+    /** Reserves disk space for a directory. Throws, with the sizes in the message, if there is not enough. */
     @FunctionalInterface
     public interface Room {
         DiskLedger.Claim reserve(Path into, long bytes) throws IOException;
     }
 
     /**
-     * What came over the network, and what was there.
+     * The bytes downloaded and the bytes reused.
      *
-     * @param bytesKept of files and parts of files that an earlier fetch had left
+     * @param bytesKept size of the complete and partial files reused from an earlier download
      */
     public record Fetched(long bytes, long bytesKept) {}
 
     /**
-     * Fetches all files, checks and fsyncs them; other files in the directory are deleted. Fails if the primary no longer has
-     * the checkpoint, a chunk fails again and again, a file is other than announced, there is no room, or {@code stop} says
-     * so.
+     * Downloads, verifies and fsyncs all files, and deletes other files in the directory. Fails if the primary no longer has the
+     * checkpoint, a chunk fails repeatedly, a file has the wrong checksum, disk space is insufficient, or {@code stop} returns true.
      */
     public CompletableFuture<Fetched> fetch(
             HostPort primary, Gpid gpid, long checkpointId, List<LearnFile> contents, Path into, BooleanSupplier stop) {
@@ -79,7 +80,7 @@ public final class CheckpointFetch {
         return run.done().whenComplete((fetched, failure) -> begin(null));
     }
 
-    /** Runs a fetch when there is room for it; null: one has ended. */
+    /** Queues a download, or frees a slot if {@code next} is null. Then starts a queued download if a slot is free. */
     private void begin(@Nullable Runnable next) {
         Runnable starts = null;
         synchronized (this) {

@@ -12,7 +12,7 @@ import dev.sluice.replica.storage.Flusher;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import java.util.function.Consumer;
 
-/** Puts a fetched checkpoint in the place of a replica's engine, and begins the log anew behind it. */
+/** Replaces a replica's engine with a downloaded checkpoint, and restarts the log after the checkpoint's decree. */
 public final class CheckpointInstaller {
     private static final long RETRY_MS = 100;
 
@@ -26,7 +26,7 @@ public final class CheckpointInstaller {
     private final Consumer<Engine> onInstalled;
     private boolean underWay;
 
-    /** @param onInstalled hears of the new engine before the role does */
+    /** Creates the installer; {@code onInstalled} receives the new engine before the role is notified. */
     public CheckpointInstaller(
             EventLoop loop,
             ReplicaDirectory directory,
@@ -46,7 +46,7 @@ public final class CheckpointInstaller {
         this.onInstalled = onInstalled;
     }
 
-    /** Installs what was fetched, if that lesson is still wanted. */
+    /** Installs the downloaded checkpoint, if that learn request is still current. */
     void install(long learnId) {
         if (replica.isClosed() || underWay || !replica.role().awaitsLesson(learnId)) {
             return;

@@ -22,11 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoints of this node that learners are fetching. One that nobody asked for during five minutes is deleted. Safe for
- * use by several threads.
+ * Holds and serves the RocksDB checkpoints that learners download from this node. A checkpoint is deleted after five idle minutes.
+ * Thread-safe.
  */
 public final class CheckpointShelf {
-    /** Most bytes that one chunk carries. */
     static final int CHUNK_BYTES_MAX = 4 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointShelf.class);
@@ -46,9 +45,9 @@ public final class CheckpointShelf {
     }
 
     /**
-     * What a learner is told of a checkpoint.
+     * The description of a checkpoint that is sent to a learner.
      *
-     * @param decree at which it stands
+     * @param decree the last decree that the checkpoint contains
      */
     public record Contents(long id, List<LearnFile> files, long decree) {
         public Contents {
@@ -56,10 +55,7 @@ public final class CheckpointShelf {
         }
     }
 
-    /**
-     * Takes a checkpoint of an engine for a learner, into a directory of its own below {@code parent}; one that the learner
-     * had before is given up. Blocks.
-     */
+    /** Creates a checkpoint for a learner in a new directory below {@code parent}, and deletes the learner's previous one. Blocks. */
     public Contents take(Gpid gpid, HostPort learner, Engine engine, Path parent) throws IOException {
         endOthers(gpid, learner);
         long id;
@@ -127,7 +123,7 @@ public final class CheckpointShelf {
         }
     }
 
-    /** Gives a checkpoint up. Blocks. */
+    /** Deletes a checkpoint. Blocks. */
     public void end(long id) {
         Shelved ended;
         synchronized (this) {
@@ -138,7 +134,7 @@ public final class CheckpointShelf {
         }
     }
 
-    /** Gives up what lies below that path and nobody fetches any more. Blocks. */
+    /** Deletes the idle checkpoints below the path. Blocks. */
     public void expire(Path path) {
         long nowMs = clock.nowMs();
         endAll(each -> nowMs - each.usedAtMs > IDLE_MS_MAX && each.directory.startsWith(path));

@@ -24,8 +24,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch of a checkpoint: file after file, chunk after chunk; one step at a time, on the disk's pool. A file that is not
- * complete has size and checksum in its name, so that only the same file is gone on with.
+ * One checkpoint download, which fetches files and chunks sequentially on the disk's pool. The name of a partial file includes the expected
+ * size and checksum, so that only an identical file is resumed.
  */
 final class FetchRun {
     private static final int CHUNK_BYTES = 1 << 20;
@@ -83,7 +83,7 @@ final class FetchRun {
         });
     }
 
-    /** What an earlier fetch left stays if it can be used. */
+    /** Deletes the leftovers of earlier downloads that cannot be reused. */
     private void clearOthers() throws IOException {
         Set<String> useful = new HashSet<>();
         for (LearnFile file : contents) {
@@ -110,7 +110,7 @@ final class FetchRun {
         return missing;
     }
 
-    /** The next chunk, file or end. */
+    /** Requests the next chunk, moves to the next file, or finishes. */
     private void goOn() throws IOException, InterruptedException {
         while (true) {
             if (stop.getAsBoolean()) {
@@ -240,7 +240,7 @@ final class FetchRun {
         done.complete(new CheckpointFetch.Fetched(bytes, bytesKept));
     }
 
-    /** What may fail, and then ends the fetch. */
+    /** A step whose failure ends the download. */
     private interface Work {
         void run() throws IOException, InterruptedException;
     }
@@ -299,7 +299,7 @@ final class FetchRun {
         return file.getName() + "." + file.getSize() + "-" + Long.toHexString(file.getCrc32c()) + PART;
     }
 
-    /** A name comes from another machine: it must be one plain element. */
+    /** The name comes from another machine, so it must be a single path element. */
     private static void requirePlain(String name) throws IOException {
         if (name.isEmpty() || name.contains("/") || name.contains("\\") || name.startsWith(".")) {
             throw new IOException("'" + name + "' is not the name of a file of a checkpoint");

@@ -15,7 +15,7 @@ final class FileChecksum {
     static long of(FileSystem files, Path path) throws IOException {
         CRC32C crc = new CRC32C();
         try (FileSystem.File file = files.openForRead(path)) {
-            // At least one byte, lest a read of nothing is taken for the end of a file that grew.
+            // At least one byte, so that a zero-length read is not mistaken for the end of a file that has grown.
             ByteBuffer buffer = ByteBuffer.allocate((int) Math.max(1, Math.min(BUFFER_BYTES_MAX, file.size())));
             long position = 0;
             int read = file.read(buffer, position);

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What primaries answer to learners. */
+/** Builds and parses a primary's replies to learn requests. */
 final class LearnReplies {
     /** A primary may have to flush before it answers with a checkpoint. */
     static final int ASK_TIMEOUT_MS = 60_000;
@@ -37,14 +37,14 @@ final class LearnReplies {
                 .setCheckpointDecree(contents.decree());
     }
 
-    /** What the log teaches; null: the lesson is a checkpoint. */
+    /** Returns the mutations in the reply, or null if it offers a checkpoint. */
     static LearnAnswer.@Nullable Log logOf(LearnReply reply) {
         return reply.getKind() == LearnKind.CHECKPOINT
                 ? null
                 : new LearnAnswer.Log(MutationCodec.fromWire(reply.getMutations()), reply.getFirstPrepareDecree());
     }
 
-    /** The committed ones that the learner can use; none if the log begins later or publishes what it has not staged. */
+    /** Returns the committed mutations for a learner; empty if the log starts too late or publishes a load that it has not staged. */
     static List<Mutation> committedOf(List<Mutation> read, LearnAsk ask, long committed) {
         List<Mutation> usable = new ArrayList<>();
         if (read.isEmpty() || read.get(0).decree() != ask.lastCommitted() + 1) {

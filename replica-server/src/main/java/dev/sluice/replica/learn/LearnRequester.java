@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the primary for a learner, takes what it answers, and fetches the checkpoint if that is the lesson. What was fetched is
- * kept, also over a restart, until it is installed or the replica is a member.
+ * The learner's side of learning: sends requests to the primary, handles the replies and downloads checkpoints. A download is kept, even
+ * across restarts, until it is installed or the replica becomes a member.
  */
 public final class LearnRequester {
     private static final Logger LOG = LoggerFactory.getLogger(LearnRequester.class);
@@ -45,7 +45,9 @@ public final class LearnRequester {
     private volatile long newestLearnId;
 
     /**
-     * @param fetching where a checkpoint goes until it is complete
+     * Creates the requester.
+     *
+     * @param fetching the download directory for a checkpoint
      * @param visibleRole the role of the replica, for threads other than its loop
      */
     public LearnRequester(
@@ -75,7 +77,7 @@ public final class LearnRequester {
         newestLearnId = effect.ask().learnId();
         String refusal = services.disks().refusal(fetching);
         if (refusal != null) {
-            // Not even asked: the primary would make a checkpoint for nothing.
+            // Do not send the request, or the primary would create a checkpoint that cannot be downloaded.
             loop.execute(() -> learned(effect.ask().learnId(), new LearnAnswer.Failed("learns nothing: " + refusal)));
             return;
         }
@@ -138,7 +140,7 @@ public final class LearnRequester {
                 .whenComplete((fetched, failure) -> loop.execute(() -> fetched(learnId, fetched, failure)));
     }
 
-    /** Nobody waits for that lesson any more, and the next one is fetched into the same directory; any thread. */
+    /** True if the learn request is obsolete. Its download must stop, because the next one uses the same directory. Thread-safe. */
     private boolean isOver(long learnId) {
         return replica.isClosed() || learnId != newestLearnId;
     }

@@ -24,11 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A mutation log in segment files.
+ * A mutation log stored in segment files.
  *
- * <p>A call decides at once where its records will stand, and the index says so; an executor then writes the records of all
- * calls that have come meanwhile in one go. What is not written yet is read from memory. Calls that the disk does not take
- * keep their places, and are written by the next try.
+ * <p>Each call assigns the positions of its records and updates the index immediately. An executor then writes all pending calls as one
+ * batch. Unwritten records are read from memory. After a disk error, calls keep their positions and are written by the next retry.
  */
 public final class SegmentedMutationLog implements MutationLog {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentedMutationLog.class);
@@ -51,7 +50,7 @@ public final class SegmentedMutationLog implements MutationLog {
     /** Held while writing, and for closing. Never taken while {@link #lock} is held. */
     private final ReentrantLock writing = new ReentrantLock();
 
-    /** Guards all below. */
+    /** Guards all fields below. */
     private final Object lock = new Object();
 
     private final DecreeIndex index;
@@ -63,16 +62,16 @@ public final class SegmentedMutationLog implements MutationLog {
     private int segmentBytes;
     private boolean scheduled;
     private boolean closed;
-    /** How often it was begun anew without what waited for the disk. */
+    /** Number of times that a restart of the log has discarded pending writes. */
     private int givenUp;
-    /** For good, until the log begins anew. */
+    /** A permanent failure, cleared only by a restart of the log. */
     private @Nullable LogException failure;
-    /** Of the last try to write the first of the calls; null if none failed since one succeeded. */
+    /** The disk error of the last write attempt; null after a successful write. */
     private @Nullable LogException trouble;
 
     private record Position(long sequence, int offset) {}
 
-    /** What one call is to write; {@code doom} is the error that ended the log before, null if there is none. */
+    /** The steps of one call. {@code doom} is the error to fail it with if a restart of the log discarded it, otherwise null. */
     private record Call(
             List<Step> steps,
             int bytes,
@@ -102,10 +101,10 @@ public final class SegmentedMutationLog implements MutationLog {
     }
 
     /**
-     * Opens the log in a directory, or makes an empty one there. A torn tail is cut; damage before it is a {@link
-     * LogException} that names segment and offset.
+     * Opens the log in a directory, or creates an empty one. A torn tail is truncated; corruption before it causes a {@link LogException}
+     * that names the segment and offset.
      *
-     * @param executor runs the writing, one task of a log at a time, in order; usually the node's {@link LogWriter}
+     * @param executor runs the writes of a log serially and in order; usually the disk's {@link LogWriter}
      */
     public static SegmentedMutationLog open(FileSystem files, Path directory, LogOptions options, Executor executor) {
         try {
@@ -209,7 +208,8 @@ public final class SegmentedMutationLog implements MutationLog {
             segmentBytes = SegmentFormat.HEADER_BYTES;
             index.restartAfter(decree);
             Step begin = new NewSegment(new Header(sequence, decree, true));
-            // A failed log may end in a torn segment, which none may follow; and space may be what it lacked.
+            // Delete first: a failed log may end in a torn segment, which must not have a successor, or the disk may be
+            // full.
             List<Step> steps = failed == null
                     ? List.of(begin, new DeleteBefore(sequence))
                     : List.of(new GiveUpBefore(sequence), begin);
@@ -217,7 +217,7 @@ public final class SegmentedMutationLog implements MutationLog {
         }
     }
 
-    /** The log is usable again; what still waits fails with the error all the same, in its turn. */
+    /** Makes the log usable again. Pending calls still fail with the error, in order. */
     private void giveUpWaiting(LogException failed) {
         givenUp++;
         failure = null;
@@ -283,7 +283,7 @@ public final class SegmentedMutationLog implements MutationLog {
         return mutations;
     }
 
-    /** Writes what was appended, and completes it on this thread; then closes. What the disk does not take fails. */
+    /** Writes and completes the pending appends on this thread, then closes. Appends that cannot be written fail. */
     @Override
     public void close() {
         synchronized (lock) {
@@ -316,7 +316,7 @@ public final class SegmentedMutationLog implements MutationLog {
         }
     }
 
-    /** Gives a record its place behind all others, before the index knows it; adds the steps that put it there. */
+    /** Assigns a record the next position and adds the steps that write it. Must be called before the index is updated. */
     private int place(byte[] payload, List<Step> steps) {
         if (sequence == 0 || segmentBytes >= options.segmentBytesMax()) {
             sequence++;
@@ -391,7 +391,7 @@ public final class SegmentedMutationLog implements MutationLog {
         }
     }
 
-    /** Writes the calls that are waiting, up to a limit; returns false if there were none, or the disk does not take them. */
+    /** Writes one batch of pending calls. Returns false if there were none or they stalled on a disk error. */
     private boolean writeGroup() {
         List<Call> group = new ArrayList<>();
         LogException error;
@@ -429,7 +429,7 @@ public final class SegmentedMutationLog implements MutationLog {
         return true;
     }
 
-    /** The calls go back to their places; false if they were given up meanwhile, and what comes behind them may make room. */
+    /** Requeues the calls after a disk error. Returns false if a restart discarded them meanwhile, since later calls may free space. */
     private boolean waitsForDisk(List<Call> group, int givenUpBefore, LogException error) {
         synchronized (lock) {
             boolean waits = givenUp == givenUpBefore;

@@ -1,5 +1,6 @@
 /**
- * The mutation log of one replica: segments of checksummed records, appended to in groups, cut at a torn tail.
+ * The write-ahead log of one replica: segments of checksummed records, with batched appends and truncation of torn tails. Read {@link
+ * dev.sluice.replica.log.MutationLog} first.
  */
 @NullMarked
 package dev.sluice.replica.log;

@@ -16,15 +16,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies committed mutations to the engine, one after the other. Rows are applied at once, or a little later if the engine is
- * behind with its flushes; a publish runs on the maintenance pool, and what is behind it waits. What the disk does not take
- * waits for {@link #resume}.
+ * Applies committed mutations to the engine in order. Rows are applied immediately, or retried with backoff during a write stall. A publish
+ * runs on the maintenance pool while later mutations wait. After a disk error, mutations wait for {@link #resume}.
  */
 public final class Applier {
     private static final Backoff BACKOFF = new Backoff(1, 256);
-    /** A publish needs more than the engine's disk: files that are gone do not come back. */
+    /** Limits the retries of a publish, which can also fail permanently, for example if staged files are missing. */
     private static final int PUBLISH_FAILURES_MAX = 5;
-    /** Longer waits than this are worth telling clients of. */
+    /** A write stall longer than this causes backpressure on clients. */
     private static final long BEHIND_MS = 100;
 
     /** Beyond this many queued bytes the replica takes no more mutations, however short their wait has been. */
@@ -37,16 +36,16 @@ public final class Applier {
     private Engine engine;
     private boolean publishing;
     private boolean stopped;
-    /** For the disk, until it is resumed. */
+    /** Paused after a disk error, until resumed. */
     private boolean paused;
-    /** Since when the first in the queue waits for the engine; negative if it does not. */
+    /** When the head of the queue first hit a write stall; negative if it is not stalled. */
     private long busySinceMs = -1;
 
     private long retryMs = BACKOFF.firstMs();
     private EventLoop.@Nullable Timer retry;
     private int publishFailures;
     private volatile boolean behind;
-    /** Of the mutations in the queue; written on the loop only. */
+    /** Size of the queued mutations; written only on the loop. */
     private volatile long queuedBytes;
 
     public Applier(EventLoop loop, Executor maintenance, Engine engine, Listener listener) {
@@ -56,40 +55,40 @@ public final class Applier {
         this.listener = listener;
     }
 
-    /** What the replica does around an apply. */
+    /** The callbacks that the replica provides. */
     public interface Listener {
-        /** Whether a publish that is next can be applied. */
+        /** Returns whether the publish at the head of the queue can be applied. */
         Readiness readiness(Publish publish);
 
         List<Path> stagedFiles(Publish publish);
 
         void onPublished(Publish publish, long decree);
 
-        /** An epoch ended, and nothing behind it is applied yet. */
+        /** Called when an epoch has ended, before any later mutation is applied. */
         void onMarked(long epoch, long decree);
 
-        /** The disk does not take a mutation; it is applied once the engine takes writes again, see {@link #resume}. */
+        /** Called on a disk error. The mutation is retried once the engine accepts writes again, see {@link #resume}. */
         void onDiskFailed(EngineException failure);
 
-        /** True if there was no room for a mutation: it will be applied, however long that takes. */
+        /** True if the failure was caused by a full disk, in which case the mutation is retried indefinitely. */
         boolean isDiskFull(RuntimeException failure);
 
-        /** A mutation could not be applied; nothing behind it will be. */
+        /** Called when a mutation has failed permanently. No later mutation is applied. */
         void onApplyFailed(String message);
     }
 
-    /** How a publish stands that is next. */
+    /** Whether a publish can be applied. */
     public enum Readiness {
         READY,
-        /** Applied before: only the decree moves. */
+        /** Already applied, so only the decree advances. */
         APPLIED,
-        /** Nobody else has the data: it waits until its files are staged. */
+        /** The files are not staged, but no other replica has the data, so the publish waits for them. */
         WAIT,
-        /** Its files are not here. */
+        /** The files are not staged, so the replica fails. */
         IMPOSSIBLE
     }
 
-    /** Applies a mutation behind those before, then runs {@code then} on the loop. */
+    /** Queues a mutation, and runs {@code then} on the loop once it is applied. */
     public void apply(Mutation mutation, Runnable then) {
         Item item = new Item(mutation, then);
         queue.addLast(item);
@@ -97,13 +96,13 @@ public final class Applier {
         goOn();
     }
 
-    /** Runs behind everything applied so far. */
+    /** Runs the task after all mutations queued so far are applied. */
     public void afterwards(Runnable task) {
         queue.addLast(new Item(null, task));
         goOn();
     }
 
-    /** Applies what can be applied; tries again what waits. */
+    /** Applies queued mutations until one has to wait. */
     public void goOn() {
         while (!publishing && !stopped && !paused && retry == null && !queue.isEmpty()) {
             Item next = queue.peekFirst();
@@ -115,7 +114,7 @@ public final class Applier {
         }
     }
 
-    /** True while mutations wait for the engine or its disk for longer than a moment, or pile up behind a publish; any thread. */
+    /** True during a prolonged write stall or a disk error, or if too much is queued, as during a publish. Thread-safe. */
     public boolean isBehind() {
         return behind || queuedBytes > QUEUED_BYTES_MAX;
     }
@@ -125,7 +124,7 @@ public final class Applier {
         queuedBytes += bytes;
     }
 
-    /** True while mutations wait that will be applied without anyone's help. */
+    /** True if mutations are queued and the applier is neither paused nor stopped. */
     public boolean hasBacklog() {
         return !queue.isEmpty() && !stopped && !paused;
     }
@@ -136,14 +135,14 @@ public final class Applier {
         behind = true;
     }
 
-    /** The engine takes writes again. */
+    /** Resumes once the engine accepts writes again. */
     void resume() {
         paused = false;
         behind = false;
         goOn();
     }
 
-    /** The same on an engine that was opened anew, and lacks these. */
+    /** Resumes on a reopened engine, first applying the mutations that it lacks. */
     void resumeWith(Engine another, List<Mutation> lacking) {
         engine = another;
         for (int i = lacking.size() - 1; i >= 0; i--) {
@@ -158,14 +157,14 @@ public final class Applier {
         return publishing;
     }
 
-    /** Drops what is left. */
+    /** Stops and discards the queue. */
     public void stop() {
         stopped = true;
         queue.clear();
         queuedBytes = 0;
     }
 
-    /** Begins anew on another engine. */
+    /** Restarts on another engine with an empty queue. */
     public void restartWith(Engine another) {
         engine = another;
         queue.clear();
@@ -175,7 +174,7 @@ public final class Applier {
         wasApplied();
     }
 
-    /** False if it is not applied (yet). */
+    /** Returns false if the mutation is not applied, or not yet. */
     private boolean applyNow(Mutation mutation, Runnable then) {
         if (mutation.change() instanceof Publish publish) {
             publishNow(mutation.decree(), publish, then);
@@ -195,7 +194,7 @@ public final class Applier {
         }
     }
 
-    /** Anything but a publish. */
+    /** Applies any mutation other than a publish. */
     static void applyTo(Engine engine, Mutation mutation) {
         if (mutation.change() instanceof EpochMark mark) {
             engine.mark(mutation.decree(), mark.epoch());
@@ -216,7 +215,7 @@ public final class Applier {
         }
     }
 
-    /** Each time twice as long: the engine lets through what has waited for as long as it would have taken. */
+    /** Retries with exponential backoff. RocksDB admits a delayed write once the delay that it would have imposed has passed. */
     private void waitForEngine() {
         if (busySinceMs < 0) {
             busySinceMs = loop.nowMs();
@@ -290,9 +289,9 @@ public final class Applier {
         listener.onApplyFailed("mutation " + decree + " cannot be applied: " + failure.getMessage());
     }
 
-    /** A mutation to apply, and what comes behind it; or only the latter. */
+    /** A mutation with its completion callback, or only a callback. */
     private record Item(@Nullable Mutation mutation, Runnable then) {
-        /** A publish counts as nothing: it leaves the queue by another way, and holds no rows. */
+        /** A publish counts as 0, because it holds no rows and is dequeued without updating the byte count. */
         long bytes() {
             return mutation != null && mutation.change() instanceof Rows ? Flusher.bytesOf(mutation) : 0;
         }

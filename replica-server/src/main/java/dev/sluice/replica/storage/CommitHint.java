@@ -3,8 +3,8 @@ package dev.sluice.replica.storage;
 import dev.sluice.replica.mutation.Mutation;
 
 /**
- * A mutation that was committed, and with it all before. Ballot and time tell it from another of its decree, which a log
- * holds again after it lost its end.
+ * Identifies the last mutation known to be committed. Ballot and timestamp distinguish it from another mutation with the same decree, which
+ * a log may hold after losing its tail.
  */
 record CommitHint(long decree, long ballot, long timestampUs) {
     static CommitHint of(Mutation mutation) {

@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a replica going whose disk did not take what its engine wrote. Until there is room rows are read from the engine as it
- * is. Then a flush succeeds, as after a full disk, or the engine is opened anew and gets what it lacks from the log.
+ * Recovers a replica's engine from disk write errors. The engine stays readable meanwhile. Once the disk works again, either a flush
+ * succeeds, as after a full disk, or the engine is reopened and catches up from the log.
  */
 public final class EngineRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(EngineRecovery.class);
-    /** An engine may take writes again by itself; until then it is not asked to flush. */
+    /** How long the engine gets to recover by itself before a flush is attempted. */
     private static final long RECOVERS_MS_MAX = 6_000;
 
     private static final long RETRY_MS = 1_000;
@@ -35,16 +35,16 @@ public final class EngineRecovery {
     private final RoleHost replica;
     private final Consumer<Boolean> onReadable;
     private boolean failing;
-    /** It took writes again, but not for long: waiting does not help. */
+    /** The engine failed again shortly after recovering, so waiting does not help. */
     private boolean relapsed;
-    /** A flush was tried since the disk is in order again. */
+    /** A flush has been attempted since the disk recovered. */
     private boolean tried;
 
     private long resumedAtMs = Long.MIN_VALUE / 2;
-    /** Since when the disk is in order again; negative if it is not. */
+    /** When the disk recovered; negative if it has not. */
     private long mendedAtMs = -1;
 
-    /** @param onReadable hears that the rows cannot be read for now, and that they can again */
+    /** Creates the component; {@code onReadable} is called when the engine becomes unreadable, and when it is readable again. */
     public EngineRecovery(
             StorageServices services,
             Gpid gpid,
@@ -70,7 +70,7 @@ public final class EngineRecovery {
         this.onReadable = onReadable;
     }
 
-    /** The disk did not take something; false if that is known, for the engine repeats an error when the disk is in order again. */
+    /** Records a disk error. Returns false if already failing, because the engine repeats its error even after the disk has recovered. */
     public boolean onFailed() {
         if (failing) {
             return false;
@@ -82,7 +82,7 @@ public final class EngineRecovery {
         return true;
     }
 
-    /** A flush succeeded, or another engine was installed: all is well. */
+    /** Ends the recovery after a successful flush or the installation of another engine. */
     public void onFlushed() {
         if (failing) {
             failing = false;
@@ -103,7 +103,7 @@ public final class EngineRecovery {
         } else if ((relapsed || loop.nowMs() - mendedAtMs >= RECOVERS_MS_MAX)
                 && !applier.isPublishing()
                 && !flusher.isBusy()) {
-            // An engine that is closed while there is no room might not open again, and can be read as it is.
+            // Do not reopen on a full disk: that might fail, and the open engine is still readable.
             boolean full = services.disks().isFull(path, "");
             if (full || !(tried || relapsed)) {
                 tried = true;
@@ -122,7 +122,7 @@ public final class EngineRecovery {
         return failing;
     }
 
-    /** Unless a checkpoint takes the engine's place. */
+    /** Reopens the engine, unless a checkpoint is replacing it. */
     private void reopen(long applied) {
         if (replica.isClosed() || !failing || swap.isUnderWay()) {
             return;

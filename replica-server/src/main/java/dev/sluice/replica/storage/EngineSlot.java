@@ -6,10 +6,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.epoch.EpochSnapshots;
 import java.util.function.BiConsumer;
 
-/**
- * Where a replica has its engine, which a checkpoint may replace, and the snapshots of it at epochs. What changes this runs on the
- * replica's loop.
- */
+/** Holds a replica's engine, which a checkpoint may replace, and its epoch snapshots. Modified only on the replica's event loop. */
 public final class EngineSlot {
     private final BiConsumer<Engine, EngineException> onDamage;
     private volatile Engine engine;
@@ -17,7 +14,7 @@ public final class EngineSlot {
     private final EpochSnapshots epochs;
     private boolean vacant;
 
-    /** @param onDamage hears of the damage that reads find, with the engine it was found in; any thread */
+    /** Creates the slot; {@code onDamage} is called, on any thread, with the engine in which a read found corruption. */
     public EngineSlot(Engine engine, Clock clock, BiConsumer<Engine, EngineException> onDamage) {
         this.epochs = new EpochSnapshots(clock);
         this.onDamage = onDamage;
@@ -25,17 +22,17 @@ public final class EngineSlot {
         this.watched = new WatchedEngine(engine, damage -> onDamage.accept(engine, damage));
     }
 
-    /** Any thread; a closed one while the slot is vacant. */
+    /** The engine, which is closed while the slot is vacant. Thread-safe. */
     public Engine engine() {
         return engine;
     }
 
-    /** The same for whoever reads rows: damage that it finds is told. */
+    /** The engine, wrapped so that corruption found by reads is reported. */
     public Engine watched() {
         return watched;
     }
 
-    /** A checkpoint takes the engine's place; also after that failed: there is no engine to be used then. */
+    /** True while the engine is being replaced or reopened, and after that has failed. */
     public boolean isVacant() {
         return vacant;
     }
@@ -51,12 +48,12 @@ public final class EngineSlot {
         vacant = false;
     }
 
-    /** Any thread may read there. */
+    /** The epoch snapshots, which any thread may read. */
     public EpochSnapshots epochs() {
         return epochs;
     }
 
-    /** The last that ended; 0 for none. */
+    /** The last ended epoch; 0 for none. */
     public long epoch() {
         return vacant ? 0 : engine.epoch();
     }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a replica's engine, and opens what lies in its place then. The slot is vacant meanwhile, and stays it if that fails. One
- * at a time; whoever takes the directory away waits for {@link #ended}.
+ * Closes a replica's engine and opens the engine directory again, possibly with new contents. The slot is vacant meanwhile, and stays
+ * vacant on failure. Only one swap runs at a time. Wait for {@link #ended} before removing the directory.
  */
 public final class EngineSwap {
     private static final Logger LOG = LoggerFactory.getLogger(EngineSwap.class);
@@ -28,7 +28,7 @@ public final class EngineSwap {
     private final RoleHost replica;
     private volatile CompletableFuture<@Nullable Void> ended = CompletableFuture.completedFuture(null);
 
-    /** Runs once nobody uses the old engine. */
+    /** Runs once the old engine is closed and unused. */
     public interface Preparation {
         void run() throws IOException;
     }
@@ -52,17 +52,17 @@ public final class EngineSwap {
         return !ended.isDone();
     }
 
-    /** Done while none is under way; any thread. */
+    /** Complete while no swap is in progress. Thread-safe. */
     public CompletableFuture<?> ended() {
         return ended;
     }
 
     /**
-     * Begins one; on the loop. How it ended is heard there, unless the replica was closed meanwhile.
+     * Starts a swap. Called on the loop, where the result is also delivered unless the replica has been closed.
      *
-     * @param complete works on the new engine before anybody else does, and may block
-     * @param then hears of the new engine, which is in the slot, and what {@code complete} returned
-     * @param failed hears why there is none
+     * @param complete runs with exclusive access to the new engine, and may block
+     * @param then receives the new engine, already in the slot, and the result of {@code complete}
+     * @param failed receives the reason for a failure
      */
     public <T> void begin(
             Preparation before, Function<Engine, T> complete, BiConsumer<Engine, T> then, Consumer<String> failed) {
@@ -77,7 +77,7 @@ public final class EngineSwap {
                 try {
                     T completed = complete.apply(opened);
                     result = () -> {
-                        slot.fill(opened); // also if the replica was closed: it gives back what is there
+                        slot.fill(opened); // even if the replica is closed, so that it releases the new engine
                         if (!replica.isClosed()) {
                             then.accept(opened, completed);
                         }

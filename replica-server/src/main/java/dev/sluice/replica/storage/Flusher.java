@@ -20,19 +20,19 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Flushes the engine every so often, and gives back the log that nobody needs any more. */
+/** Flushes the engine periodically and truncates the log that is no longer needed. */
 public final class Flusher {
     private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
 
-    /** A flush that did not bring what was wanted is repeated after this time. */
+    /** Delay before retrying a flush that failed or did not reach the requested decree. */
     private static final long RETRY_MS = 1_000;
-    /** So many times the reserve is kept for learners that are taught from the log. */
+    /** Maximum log growth, as a multiple of the reserve, for which truncation is delayed for learners. */
     private static final long LEARNERS_KEEP_TIMES_MAX = 4;
 
     private static final long MIN_RESERVE_BYTES = 16 << 20;
-    /** On a disk that is nearly full less than this is not worth a flush. */
+    /** On a nearly full disk, the minimum unflushed size that is worth an early flush. */
     private static final long GIVEN_BACK_BYTES_MIN = 1 << 20;
-    /** What the engine has flushed by itself, because its memory was used up, is found in steps of so many bytes. */
+    /** Granularity for tracking the flushes that the engine does by itself when its memtables are full. */
     private static final long STEP_BYTES = 1 << 20;
 
     private static final long LOOK_MS = 1_000;
@@ -45,32 +45,32 @@ public final class Flusher {
     private final MutationLog log;
     private final LongConsumer onDurable;
     private final Consumer<EngineException> onBroken;
-    /** What was appended and is not known to be flushed. */
+    /** Marks for the appended data that is not known to be flushed. */
     private final Deque<Mark> steps = new ArrayDeque<>();
 
     private final LongSupplier neededFrom;
     private long appendedBytes;
     private long lookAtMs;
     private long keptSinceBytes;
-    /** Up to here the flush that began last takes them. */
+    /** The value of {@code appendedBytes} when the latest flush started. */
     private long flushedBytes;
-    /** Up to here they are flushed. */
+    /** The part of {@code appendedBytes} that is known to be flushed. */
     private long durableBytes;
 
     private long flushedAtMs;
-    /** To be durable soon; a publish keeps its staged files until it is. */
+    /** The decree that should become durable soon. A publish keeps its staged files until then. */
     private long wanted;
 
     private long durable;
     private boolean isTrimmedAtStart;
     private long notBeforeMs;
-    /** The last flush did. */
+    /** The last flush failed. */
     private boolean failed;
 
     private volatile CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
     private volatile boolean stopped;
 
-    /** Up to that decree the log had taken so many bytes. */
+    /** The total bytes appended to the log up to a decree. */
     private record Mark(long decree, long bytes) {}
 
     public Flusher(
@@ -95,7 +95,7 @@ public final class Flusher {
         this.flushedAtMs = loop.nowMs();
     }
 
-    /** The log has brought so much back into memory: it counts until it is flushed, lest it grows from one run to the next. */
+    /** Counts replayed bytes as unflushed, so that the unflushed log cannot grow across restarts. */
     public void onReplayed(long bytes) {
         appendedBytes += bytes;
         room.onReplayed(bytes);
@@ -111,7 +111,7 @@ public final class Flusher {
         }
     }
 
-    /** About as many as it takes in the log. */
+    /** Estimates the size of a mutation in the log. */
     static long bytesOf(Mutation mutation) {
         long bytes = 64;
         if (mutation.change() instanceof Rows rows) {
@@ -123,13 +123,13 @@ public final class Flusher {
         return bytes;
     }
 
-    /** At the next tick, and again until that decree is durable. */
+    /** Flushes at the next tick, and repeats until the decree is durable. */
     public void flushSoon(long decree) {
         wanted = Math.max(wanted, decree);
         notBeforeMs = loop.nowMs();
     }
 
-    /** Another engine took the place of the one before, and may stand behind it. */
+    /** Called when the engine was replaced. The new engine may be at an earlier decree. */
     public void onInstalled(long durableDecree) {
         noteFlushed(appendedBytes);
         durable = durableDecree;
@@ -163,7 +163,7 @@ public final class Flusher {
         }
     }
 
-    /** The log is given back after a flush from here only, so one is due all the same. */
+    /** Accounts for the engine's own flushes. Only our flushes truncate the log, so the next one stays due. */
     private void takeFlushesOf(Engine engine) {
         long flushed = engine.durableDecree();
         while (!steps.isEmpty() && steps.getFirst().decree() <= flushed) {
@@ -171,7 +171,7 @@ public final class Flusher {
         }
     }
 
-    /** Due or not; not while another flush runs. */
+    /** Starts a flush even if none is due. Must not be called while another flush runs. */
     void flush(Engine engine) {
         notBeforeMs = loop.nowMs() + RETRY_MS;
         CompletableFuture<Void> mine = new CompletableFuture<>();
@@ -190,7 +190,7 @@ public final class Flusher {
                 }
             }
             long flushed = reached;
-            // First: whoever waits for the end of this must not be overtaken by its result.
+            // Post the result first, so that it is handled before any loop task of those who wait for this future.
             loop.execute(() -> onFlushed(flushed, flushing));
             mine.complete(null);
         });
@@ -209,7 +209,7 @@ public final class Flusher {
 
     /** Keeps the reserve, as measured in the log itself, and whatever is not durable. */
     private void trimLog(long durableDecree) {
-        // A learner can have a checkpoint; a disk that is nearly full has nothing but this to give back.
+        // On a nearly full disk, drop the reserve: nothing else can be freed, and learners can use a checkpoint.
         long reserveFrom = room.isUsedUp() ? Long.MAX_VALUE : log.startOfTail(settings.logReserveBytes());
         long dropBefore = Math.min(reserveFrom, durableDecree + 1);
         if (dropBefore > log.firstDecree()) {
@@ -221,7 +221,7 @@ public final class Flusher {
         }
     }
 
-    /** What learners are being taught from stays, until it is too much. */
+    /** Truncates the log, but keeps the part that learners still need, up to a limit. */
     private void truncate(long dropBefore) {
         long needed = neededFrom.getAsLong();
         boolean tooMuch = appendedBytes - keptSinceBytes
@@ -234,7 +234,7 @@ public final class Flusher {
         }
     }
 
-    /** On the loop, and by whoever stops this: the result of the last flush may still be on its way then. */
+    /** Synchronized, because the thread that calls stop may race with the result of the last flush on the loop. */
     private synchronized void noteFlushed(long bytes) {
         if (bytes > durableBytes) {
             room.onFlushed(bytes - durableBytes);
@@ -242,7 +242,7 @@ public final class Flusher {
         }
     }
 
-    /** No flush begins from here on; done when none runs any more. */
+    /** Prevents new flushes. The future completes when none is running. */
     public CompletableFuture<Void> stop() {
         stopped = true;
         noteFlushed(appendedBytes);

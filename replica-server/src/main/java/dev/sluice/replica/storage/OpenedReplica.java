@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Engine and log of a replica, opened, the log replayed as far as it is known to be committed.
+ * The opened engine and log of a replica, with the log replayed up to the known commit point.
  *
- * @param uncommitted what the log holds behind it
- * @param replayedBytes of the log; no flush has made them durable
+ * @param uncommitted the logged mutations that were not replayed
+ * @param replayedBytes size of the replayed mutations, which are not flushed yet
  * @param lineageBrokenAt the engine's decree, if the log has lost the mutations that led to it; otherwise -1
  */
 public record OpenedReplica(
@@ -85,8 +85,8 @@ public record OpenedReplica(
     }
 
     /**
-     * How far the log is known to be committed. The hint may have reached the disk before what it speaks of; then the log may
-     * hold what was replaced since, there and before, so that nothing of it is known.
+     * Returns the decree up to which the log is known to be committed. The hint may reach the disk before its mutation. The log may then
+     * hold superseded mutations at and before that decree, so nothing counts as committed.
      */
     static long committed(Gpid gpid, @Nullable CommitHint hint, MutationLog log) {
         if (hint == null || hint.decree() < log.firstDecree()) {
@@ -104,7 +104,9 @@ public record OpenedReplica(
         return 0;
     }
 
-    /** A publish that is not in the engine ends the replay: its files are the loads' business, once they are attached. */
+    /**
+     * Replays the log and returns the remaining mutations. Stops at an unapplied publish, whose files are available only once loads attach.
+     */
     static List<Mutation> replay(Engine engine, MutationLog log, long committed, Consumer<Mutation> onReplayed) {
         List<Mutation> behind = new ArrayList<>();
         long next = engine.appliedDecree() + 1;
@@ -150,7 +152,7 @@ public record OpenedReplica(
                 if (e.kind() != EngineException.Kind.BUSY) {
                     throw e;
                 }
-                engine.flush(); // nobody else writes here, so this is what it waits for
+                engine.flush(); // there is no other writer, so a flush ends the stall
             }
         }
     }

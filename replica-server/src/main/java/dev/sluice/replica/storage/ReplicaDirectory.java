@@ -20,19 +20,19 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of one replica: {@code engine}, {@code log}, {@code load}, {@code replica.json} (what it is), {@code
- * committed} (how far the log is known to be committed; a hint that survives a crash of the process).
+ * The directory of one replica: {@code engine}, {@code log}, {@code load}, {@code replica.json} (its identity) and {@code committed} (a
+ * hint of the commit point, which survives a process crash).
  */
 public final class ReplicaDirectory {
     static final int FORMAT_VERSION = 1;
 
     private static final String ALLOW_BEHIND_ENV = "rocksdb.allow_ingest_behind";
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Of a replica that was written before it said so. */
+    /** The default for a {@code replica.json} written before it had this field. */
     private static final int MAX_REPLICA_COUNT_USUAL = 3;
 
     private static final long HINT_VERSION = 2;
-    /** Without the checksum behind them. */
+    /** Size of the hint without its trailing checksum. */
     private static final int HINT_FACTS_BYTES = 4 * Long.BYTES;
 
     private static final int HINT_BYTES = HINT_FACTS_BYTES + Long.BYTES;
@@ -45,7 +45,7 @@ public final class ReplicaDirectory {
         this.path = path;
     }
 
-    /** What a replica is: enough to make the app's record anew from what the nodes of a cluster hold. */
+    /** The identity of a replica, sufficient to rebuild the app's meta record from the nodes of a cluster. */
     public record Identity(String clusterId, Gpid gpid, AppDescription app, Ballot ballot) {
         public Identity {
             app = app.deepCopy();
@@ -60,7 +60,7 @@ public final class ReplicaDirectory {
         return path.resolve("engine");
     }
 
-    /** A complete checkpoint that is about to take the engine's place. */
+    /** A complete checkpoint that is about to replace the engine. */
     Path nextEngine() {
         return path.resolve("engine.new");
     }
@@ -86,7 +86,7 @@ public final class ReplicaDirectory {
         return path.resolve("epochs");
     }
 
-    /** The file of a checkpoint that is being written, until it is in its store. */
+    /** Holds the file of an app checkpoint until it is uploaded. */
     public Path save() {
         return path.resolve("save");
     }
@@ -110,7 +110,7 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Ends what a crash broke off, and clears what the last run left; what a learner has fetched stays of use. */
+    /** Completes an interrupted engine replacement and deletes temporary files. A learner's partial download is kept. */
     void recover() throws IOException {
         files.deleteTree(shelf());
         files.deleteTree(save());
@@ -119,14 +119,14 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** A fetched checkpoint, fsynced, becomes the next engine; from here on a crash ends with it. */
+    /** Commits to the downloaded and fsynced checkpoint: after this, crash recovery installs it as the engine. */
     public void announceEngine() throws IOException {
         files.deleteTree(nextEngine());
         files.rename(fetching(), nextEngine());
         files.syncDirectory(path);
     }
 
-    /** The next engine takes the place of the one there, which is closed. */
+    /** Replaces the engine, which must be closed, with the next engine. */
     public void replaceEngine() throws IOException {
         files.deleteTree(engine());
         files.rename(nextEngine(), engine());
@@ -181,7 +181,7 @@ public final class ReplicaDirectory {
                 new Ballot(json.path("ballot").asLong()));
     }
 
-    /** Whether the app takes loads of mode behind: its engine is opened so. */
+    /** Whether the app allows loads of mode {@code behind}, which must be known to open the engine. */
     boolean allowsBehind() throws IOException {
         return allowsBehind(read().app());
     }
@@ -207,8 +207,8 @@ public final class ReplicaDirectory {
     }
 
     /**
-     * A directory that a replica was given up from, and in which a download, a learner or a checkpoint made something once more: it has
-     * nothing of engine or log, and does not say what it is.
+     * True if this directory was recreated by a late download or checkpoint after its replica was removed. It has no engine, log or
+     * identity.
      */
     public boolean isRemnant() throws IOException {
         return String.valueOf(path.getFileName()).matches("\\d+\\.\\d+")
@@ -216,7 +216,7 @@ public final class ReplicaDirectory {
                 && Set.of("load", "learning", "save").containsAll(files.list(path));
     }
 
-    /** Not fsynced: it may be older than the truth, and is then only a later start. */
+    /** Writes the hint without an fsync. A stale hint only means that less of the log is replayed at startup. */
     void writeCommitted(CommitHint committed) throws IOException {
         ByteBuffer hint = ByteBuffer.allocate(HINT_BYTES)
                 .putLong(HINT_VERSION)
@@ -232,7 +232,7 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Null if there is none, a torn one, or one of another version. */
+    /** Returns null if the hint is missing, torn or of another version. */
     @Nullable
     CommitHint readCommitted() throws IOException {
         Path name = path.resolve("committed");

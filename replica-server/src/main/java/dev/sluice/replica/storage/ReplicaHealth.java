@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wrong with a replica: damaged rows, a disk that is full or takes no writes, a node that fails. Tells its role. What
- * changes this runs on the replica's loop; any thread may ask.
+ * Tracks the problems of a replica (corruption, a full or failing disk, node failures) and notifies its role. Updates run on the replica's
+ * event loop; queries are thread-safe.
  */
 public final class ReplicaHealth {
     private final StorageServices services;
@@ -29,7 +29,7 @@ public final class ReplicaHealth {
     private volatile boolean failedByNode;
     private volatile boolean diskRefuses;
     private volatile boolean diskFails;
-    /** Known of the log; each try that fails brings another. */
+    /** The last log error that was handled. Each failed retry produces a new instance. */
     private @Nullable LogException logTrouble;
 
     public ReplicaHealth(
@@ -49,27 +49,27 @@ public final class ReplicaHealth {
         this.replica = replica;
     }
 
-    /** How its engine is damaged; empty if it is not known to be. */
+    /** Describes the corruption in the engine; empty if none is known. */
     public String engineDamage() {
         return engineDamage;
     }
 
-    /** True if it is out because its node failed, and not its data. */
+    /** True if the replica failed because of a node problem and its data is intact. */
     public boolean isOutForItsNode() {
         return failedByNode && engineDamage.isEmpty();
     }
 
-    /** The disk is to take no more of clients. */
+    /** True if client writes should be rejected because of the disk. */
     public boolean isNearlyFull() {
         return diskRefuses || (services.settings().rejectsWritesWhenFull() && room.isUsedUp());
     }
 
-    /** The disk has no room for anything that can wait. */
+    /** True if the disk is too full, or too unhealthy, for work that can wait. */
     public boolean diskRefuses() {
         return diskRefuses;
     }
 
-    /** The disk is broken, and not just full: what this replica takes may be lost. */
+    /** True if the disk is failing rather than full, so that writes to this replica may be lost. */
     public boolean diskFails() {
         return diskFails;
     }
@@ -90,15 +90,15 @@ public final class ReplicaHealth {
                 services.settings().rejectsWritesWhenFull() && services.disks().refusal(path) != null;
     }
 
-    /** Another engine took the place of the one before. */
+    /** Called when the engine was replaced. */
     public void onInstalled() {
         engineDamage = "";
         failedByNode = false;
     }
 
     /**
-     * Takes the replica out for a failure of its node, say of the disk where a load is staged: what it has of the data is right. A
-     * primary whose disk is full stays: others may be as full, and could not take over.
+     * Fails the replica because of a node problem, such as a disk error while staging a load. Its data is intact. A primary with a full
+     * disk keeps its role, because the other members may be just as full.
      */
     public void failByNode(String message) {
         RoleName role = replica.role().name();
@@ -112,8 +112,8 @@ public final class ReplicaHealth {
     }
 
     /**
-     * The disk does not take what is written. A full one is no reason to give way: others are as full, and rows can be read. One
-     * that is broken is, if another member is there.
+     * Handles a disk write error. A primary steps down if the disk is failing and another member can take over. It stays if the disk is
+     * only full, because the other disks are probably full too and reads still work.
      */
     public void onDiskFailed(String message) {
         if (replica.isClosed()) {
@@ -136,7 +136,7 @@ public final class ReplicaHealth {
         }
     }
 
-    /** The log cannot be read. The engine may be intact, so a primary without another member can still teach from it. */
+    /** The log cannot be read. The engine may be intact, so a primary without another member can still send it to learners. */
     public void onLogDamage(String message) {
         if (!replica.isClosed()) {
             services.corruptions().onFound(gpid);

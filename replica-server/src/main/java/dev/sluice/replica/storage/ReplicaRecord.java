@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps up to date what a replica's directory says of it: app and ballot, and how far the log is committed. */
+/** Keeps a replica's metadata files up to date: its app and ballot, and the commit hint. */
 public final class ReplicaRecord {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRecord.class);
     private static final long HINT_MS = 1_000;
 
     private final ReplicaDirectory directory;
     private final Executor maintenance;
-    /** The newest hint that waits for the disk; null if none does. */
+    /** The newest hint that is not written yet; null if there is none. */
     private final AtomicReference<@Nullable CommitHint> waitingHint = new AtomicReference<>();
 
     private volatile ReplicaDirectory.Identity identity;
-    /** Decree of the newest hint that is written or waits; -1 if there is none, or it could not be written. */
+    /** Decree of the newest written or pending hint; -1 if there is none or the write failed. */
     private volatile long hintDecree = -1;
 
     private volatile CompletableFuture<@Nullable Void> written = CompletableFuture.completedFuture(null);
     private long hintAtMs;
-    /** The last hint could not be written, and the log says so. */
+    /** The last hint write failed, and that has been logged. */
     private boolean hintFails;
 
     public ReplicaRecord(ReplicaDirectory directory, ReplicaDirectory.Identity identity, Executor maintenance) {
@@ -37,7 +37,7 @@ public final class ReplicaRecord {
         this.maintenance = maintenance;
     }
 
-    /** The newest, on the disk or on its way there. */
+    /** The newest identity, which may not be written yet. */
     public ReplicaDirectory.Identity identity() {
         return identity;
     }
@@ -76,7 +76,7 @@ public final class ReplicaRecord {
             if (waitingHint.getAndSet(CommitHint.of(last)) == null) {
                 CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
                 written = mine;
-                // Replicas on other disks share the loop: it does not wait for this one.
+                // Write off the loop, which is shared with replicas on other disks.
                 maintenance.execute(() -> {
                     writeHint();
                     mine.complete(null);
@@ -86,7 +86,7 @@ public final class ReplicaRecord {
     }
 
     private void writeHint() {
-        // As for replica.json: what was asked for last is written last.
+        // As for replica.json, the lock ensures that the newest hint is written last.
         synchronized (directory) {
             CommitHint newest = waitingHint.getAndSet(null);
             if (newest != null) {
@@ -104,12 +104,12 @@ public final class ReplicaRecord {
         }
     }
 
-    /** Done when no hint waits for the disk; any thread. */
+    /** Completes when no hint write is pending. Thread-safe. */
     public CompletableFuture<?> written() {
         return written;
     }
 
-    /** The engine was replaced, and may stand at an earlier decree. */
+    /** Called when the engine was replaced, since the new one may be at an earlier decree. */
     public void forgetHint() {
         hintDecree = -1;
     }

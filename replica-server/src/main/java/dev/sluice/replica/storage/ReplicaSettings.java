@@ -7,14 +7,14 @@ import java.time.ZoneId;
 /**
  * Options of a replica.
  *
- * @param flushIntervalMs longest time from a write to its flush ({@code checkpoint_interval_seconds})
- * @param flushBytes so many bytes in the log since the last flush start one
- * @param logReserveBytes so much of the log is kept for learners behind what is durable
- * @param logFsync writes are on the disk before they are acknowledged
- * @param rejectsWritesWhenFull writes of clients are refused while the disk is nearly full or fails
- * @param expiry how rows whose time is over are removed
- * @param retention how many generations that were replaced are kept, and how long
- * @param compaction when replicas are compacted on demand
+ * @param flushIntervalMs maximum time from a write to its flush ({@code checkpoint_interval_seconds})
+ * @param flushBytes amount of log since the last flush that triggers a flush
+ * @param logReserveBytes size of the log tail that is retained for learners even when it is flushed
+ * @param logFsync writes are fsynced before they are acknowledged
+ * @param rejectsWritesWhenFull client writes are rejected while the disk is nearly full or failing
+ * @param expiry how expired rows are removed
+ * @param retention how many replaced generations are kept, and for how long
+ * @param compaction settings for manual compactions
  */
 public record ReplicaSettings(
         Limits limits,
@@ -38,19 +38,19 @@ public record ReplicaSettings(
             new ManualCompaction.Settings(0, ZoneId.systemDefault()));
 
     /**
-     * How rows whose time is over are removed.
+     * Settings for the removal of expired rows.
      *
-     * @param intervalMs from the end of one walk over a replica's rows to the begin of the next; 0: never
-     * @param rowsPerSecondMax that one replica walks over
-     * @param keepSeconds how long a row stays after its time: more than clocks differ
+     * @param intervalMs delay between the end of one scan of a replica and the start of the next; 0 disables scans
+     * @param rowsPerSecondMax maximum scan rate per replica
+     * @param keepSeconds how long a row is kept after it expires; must exceed the clock skew
      */
     public record Expiry(long intervalMs, int rowsPerSecondMax, int keepSeconds) {}
 
     /**
-     * Which generations of rows are kept beside the current one.
+     * The retention of replaced generations.
      *
-     * @param count at most so many
-     * @param keptMs at most so long
+     * @param count maximum number kept
+     * @param keptMs maximum time kept
      */
     public record Retention(int count, long keptMs) {}
 }

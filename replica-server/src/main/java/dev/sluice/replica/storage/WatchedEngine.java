@@ -15,12 +15,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An engine whose reads tell of the damage that they find. */
+/** An engine decorator that reports the corruption and disk errors found by reads. */
 public final class WatchedEngine implements Engine {
     private final Engine engine;
     private final Consumer<EngineException> onDamage;
 
-    /** @param onDamage any thread; the reader gets the exception besides */
+    /** Wraps an engine. {@code onDamage} is called on the reading thread, which also gets the exception. */
     public WatchedEngine(Engine engine, Consumer<EngineException> onDamage) {
         this.engine = engine;
         this.onDamage = onDamage;
@@ -37,7 +37,7 @@ public final class WatchedEngine implements Engine {
         }
     }
 
-    /** Of what reads rows and writes them elsewhere: a disk that takes no more is no damage, and the rows are as before. */
+    /** For operations that also write: a disk error there does not imply corruption, so it is not reported. */
     private <T> T watchWriting(Supplier<T> work) {
         try {
             return work.get();
