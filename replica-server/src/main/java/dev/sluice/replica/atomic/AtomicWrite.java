@@ -3,14 +3,14 @@ package dev.sluice.replica.atomic;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.util.List;
 
-/** A write whose rows depend on the rows that are there. It is evaluated at most once, on the primary's loop. */
+/** A read-modify-write operation. It is evaluated at most once, on the primary's event loop. */
 public interface AtomicWrite {
-    /** About how many bytes its rows take. */
+    /** The estimated size of its rows. */
     long bytes();
 
     /**
-     * The rows to write; none if a check did not pass or an argument was bad. Whoever asked keeps the answer aside until they
-     * are committed.
+     * Returns the rows to write; none if a check failed or an argument was invalid. The caller withholds the reply until they are
+     * committed.
      *
      * @param wallMs the primary's wall clock, milliseconds since 1970
      */

@@ -7,9 +7,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What check_and_set and check_and_mutate ask of a row.
+ * The condition of a check_and_set or check_and_mutate.
  *
- * @param operand what the value is compared with, if the type compares
+ * @param operand the value to compare with, for the types that compare
  */
 @SuppressWarnings("ArrayRecordComponent") // bytes as they came from the client
 public record Check(CasCheckType type, byte[] operand) {
@@ -40,7 +40,7 @@ public record Check(CasCheckType type, byte[] operand) {
                     CT_VALUE_INT_EQUAL,
                     CT_VALUE_INT_GREATER_OR_EQUAL,
                     CT_VALUE_INT_GREATER -> ofIntegers(IntegerText.parse(value), IntegerText.parse(operand));
-            default -> Outcome.DONE; // it exists, and that was the question
+            default -> Outcome.DONE; // the remaining type only checks existence
         };
     }
 

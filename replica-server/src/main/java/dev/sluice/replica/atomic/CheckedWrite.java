@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** check_and_set and check_and_mutate: writes rows if a row is as expected. */
+/** Implements check_and_set and check_and_mutate: writes rows if a condition on one row holds. */
 public final class CheckedWrite implements AtomicWrite {
     private final byte[] checkKey;
     private final Check check;
@@ -16,12 +16,12 @@ public final class CheckedWrite implements AtomicWrite {
     private byte @Nullable [] found;
 
     /**
-     * A write behind a check.
+     * Creates a conditional write.
      *
-     * @param checkKey stored key of the row that is looked at
+     * @param checkKey stored key of the checked row
      * @param then written in this order, atomically
-     * @param reserveFound null if the client does not want the checked value back. Otherwise it reserves memory for a value of that
-     *     length, and nothing is written if it fails
+     * @param reserveFound null if the client does not want the checked value back. Otherwise it reserves memory for a value of that length,
+     *     and nothing is written if it fails
      */
     public CheckedWrite(
             byte[] checkKey, Check check, List<Then> then, TableValues values, @Nullable IntPredicate reserveFound) {
@@ -75,12 +75,12 @@ public final class CheckedWrite implements AtomicWrite {
                 .toList();
     }
 
-    /** Once it is evaluated. */
+    /** The outcome, valid after evaluation. */
     public Outcome outcome() {
         return outcome;
     }
 
-    /** Once it is evaluated: the user's data of the row that was looked at, null if there was none or it is not wanted. */
+    /** After evaluation: the user data of the checked row, or null if it is absent or was not requested. */
     public byte @Nullable [] found() {
         return found;
     }

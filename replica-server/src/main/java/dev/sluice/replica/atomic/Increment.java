@@ -5,7 +5,7 @@ import dev.sluice.replica.mutation.Change.RowChange;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** incr: adds to the integer that a row holds as text. */
+/** Implements incr: adds to an integer that a row stores as text. */
 public final class Increment implements AtomicWrite {
     private final byte[] key;
     private final long increment;
@@ -15,10 +15,10 @@ public final class Increment implements AtomicWrite {
     private long newValue;
 
     /**
-     * An increment.
+     * Creates an increment.
      *
      * @param key stored key
-     * @param expireTsSeconds 0: the row's own expiry stays; above: the new one; below: none any more
+     * @param expireTsSeconds 0 keeps the row's expiry, a positive value replaces it, and a negative value clears it
      */
     public Increment(byte[] key, long increment, int expireTsSeconds, TableValues values) {
         this.key = key;
@@ -54,12 +54,12 @@ public final class Increment implements AtomicWrite {
         return List.of(new RowChange(key, values.stored(expiry, IntegerText.of(newValue), wallMs)));
     }
 
-    /** Once it is evaluated. */
+    /** The outcome, valid after evaluation. */
     public Outcome outcome() {
         return outcome;
     }
 
-    /** Once it is evaluated: the sum; what was there if the sum overflows; 0 if that is no integer. */
+    /** After evaluation: the sum, the old value if the sum overflows, or 0 if the old value is not an integer. */
     public long newValue() {
         return newValue;
     }

@@ -3,7 +3,7 @@ package dev.sluice.replica.atomic;
 import java.nio.charset.StandardCharsets;
 import java.util.OptionalLong;
 
-/** Integers as clients store them: text as C's {@code strtoll} reads it with base 0, and nothing behind it. */
+/** Parses and formats integers stored as text. The syntax is that of C's {@code strtoll} with base 0, without trailing characters. */
 final class IntegerText {
     private static final int DECIMAL = 10;
     private static final int OCTAL = 8;
@@ -12,8 +12,8 @@ final class IntegerText {
     private IntegerText() {}
 
     /**
-     * The integer; nothing if the text is none or it does not fit into 64 bits. Allowed are white space in front, a sign, and
-     * {@code 0x} or {@code 0} for hexadecimal or octal digits.
+     * Returns the integer, or empty if the text is invalid or overflows 64 bits. Accepts leading whitespace, a sign, and the prefixes
+     * {@code 0x} for hexadecimal and {@code 0} for octal.
      */
     static OptionalLong parse(byte[] text) {
         int at = 0;
@@ -29,7 +29,7 @@ final class IntegerText {
         if (first >= text.length) {
             return OptionalLong.empty();
         }
-        // Counted downwards: the smallest number has no positive twin.
+        // Accumulate negatively, because Long.MIN_VALUE has no positive counterpart.
         long value = 0;
         for (int i = first; i < text.length; i++) {
             int digit = Character.digit(text[i] & 0xff, base);

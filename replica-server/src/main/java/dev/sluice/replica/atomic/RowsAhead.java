@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The applied rows with those on top that will be written before the next evaluation of the same round. */
+/** Overlays the applied rows with the results of earlier writes in the same batch. */
 public final class RowsAhead implements RowReader {
     private final RowReader applied;
     private final Map<ByteBuffer, Optional<byte[]>> ahead = new HashMap<>();
@@ -17,7 +17,7 @@ public final class RowsAhead implements RowReader {
         this.applied = applied;
     }
 
-    /** Puts changes on top. */
+    /** Adds changes to the overlay. */
     public void add(List<RowChange> changes) {
         for (RowChange change : changes) {
             ahead.put(ByteBuffer.wrap(change.key()), Optional.ofNullable(change.value()));

@@ -5,13 +5,13 @@ import dev.sluice.common.data.ValueFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a table stores values.
+ * Encodes and decodes the stored values of a table.
  *
  * @param format the value version of the table
- * @param defaultTtlSeconds what a write without an expiry lives, 0 for ever
+ * @param defaultTtlSeconds the TTL of writes without an expiry; 0 for none
  */
 public record TableValues(ValueFormat format, int defaultTtlSeconds) {
-    /** The stored value of a write; {@link StoredValue#NEVER} becomes the table's default. */
+    /** Encodes a value. An expiry of {@link StoredValue#NEVER} is replaced by the table's default TTL. */
     public byte[] stored(int expireTsSeconds, byte[] userData, long wallMs) {
         int expiry = expireTsSeconds;
         if (expiry == StoredValue.NEVER && defaultTtlSeconds > 0) {
@@ -20,19 +20,19 @@ public record TableValues(ValueFormat format, int defaultTtlSeconds) {
         return format.of(expiry, StoredValue.timetagOf(wallMs * 1000), userData);
     }
 
-    /** The value itself, null if it has expired. */
+    /** Returns the stored value, or null if it has expired. */
     public byte @Nullable [] live(byte @Nullable [] stored, long wallMs) {
         boolean there =
                 stored != null && !StoredValue.isExpired(format.expireTsSeconds(stored), StoredValue.expiryNow(wallMs));
         return there ? stored : null;
     }
 
-    /** What the user stored. */
+    /** Extracts the user data. */
     public byte[] userData(byte[] stored) {
         return format.userData(stored);
     }
 
-    /** Expiry as written. */
+    /** Extracts the expiry time. */
     public int expireTsSeconds(byte[] stored) {
         return format.expireTsSeconds(stored);
     }

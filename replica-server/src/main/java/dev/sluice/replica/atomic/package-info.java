@@ -1,6 +1,6 @@
 /**
- * Operations whose result depends on the rows that are there: incr, check_and_set, check_and_mutate. They are evaluated once,
- * by the primary; what is replicated are the rows that come out. Nothing here does I/O or reads a clock.
+ * The read-modify-write operations incr, check_and_set and check_and_mutate. The primary evaluates them once and replicates the resulting
+ * rows. Nothing here does I/O or reads a clock. Read {@link dev.sluice.replica.atomic.AtomicWrite} first.
  */
 @NullMarked
 package dev.sluice.replica.atomic;

@@ -17,12 +17,12 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * What the saves of all replicas of a node share.
+ * The resources shared by all app checkpoint uploads on a node.
  *
- * @param throttle what the node may move
+ * @param throttle the node's transfer throttle
  * @param slots limit how many partitions are written at once
  * @param threads start every task at once; the slots bound their number
- * @param sinks brings rows into stores
+ * @param sinks opens the writers that upload rows
  */
 public record NodeCheckpoints(
         BlockStores stores,
@@ -31,14 +31,14 @@ public record NodeCheckpoints(
         TransferSlots slots,
         Executor threads,
         Sinks sinks) {
-    /** Opens what brings the rows of a partition into a store. */
+    /** Opens the sinks that upload a partition's rows to a block store. */
     @FunctionalInterface
     public interface Sinks {
         /**
-         * Begins a partition.
+         * Opens the sink for a partition.
          *
-         * @param parent an older set: only what has changed since is written; empty: all rows are
-         * @param directory for what is on its way
+         * @param parent the base of an incremental checkpoint; empty to write all rows
+         * @param directory for temporary files
          */
         PartitionSink open(
                 BlockStore store,
@@ -49,9 +49,9 @@ public record NodeCheckpoints(
                 StopSignal stop);
 
         /**
-         * Begins a partition that takes over the files of a set that was loaded, and writes what differs from them.
+         * Opens a sink that reuses the files of a loaded file set and writes only the differences.
          *
-         * @param digest of the manifest that the partition has loaded
+         * @param digest the digest of the manifest that the partition loaded
          */
         default PartitionSink openOnLoaded(
                 BlockStore store,
@@ -66,7 +66,7 @@ public record NodeCheckpoints(
         }
     }
 
-    /** Those of a server: rows become SST files. */
+    /** Creates the production instance, which uploads rows as SST files. */
     public static NodeCheckpoints uploading(
             BlockStores stores, TransferThrottle throttle, Clock clock, int concurrentMax, Executor threads) {
         return new NodeCheckpoints(

@@ -14,11 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of one replica in a checkpoint of its app, while the leader wants it to write its rows. Belongs to the replica's event
- * loop.
+ * Writes one replica's part of an app checkpoint, for as long as the leader orders it. Confined to the replica's event loop.
  *
- * <p>What clients were told is written has been prepared by every member. So the rows are those after all that this one had
- * prepared when it heard of the checkpoint.
+ * <p>Every member has prepared every acknowledged write. The snapshot is therefore taken once this replica has applied everything that it
+ * had prepared when the order arrived.
  */
 public final class PartitionCheckpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionCheckpoint.class);
@@ -33,16 +32,16 @@ public final class PartitionCheckpoint {
     private @Nullable SaveOrder order;
     private @Nullable UploadAttempt attempt;
     private @Nullable Engine written;
-    /** The rows are to have all up to here. */
+    /** The snapshot must include all mutations up to this decree. */
     private long decree;
 
     private long reportedMs;
 
     /**
-     * Nothing to do yet.
+     * Creates an idle instance.
      *
-     * @param directory for what is on its way
-     * @param onNews on the loop, when {@link #report} is another one
+     * @param directory for temporary files
+     * @param onNews runs on the loop when {@link #report} has changed
      */
     public PartitionCheckpoint(
             Gpid gpid, EventLoop loop, Path directory, NodeCheckpoints node, AgreedClock clock, Runnable onNews) {
@@ -55,9 +54,9 @@ public final class PartitionCheckpoint {
     }
 
     /**
-     * What the leader wants now; null if it wants nothing.
+     * Handles the leader's current order; null if there is none.
      *
-     * @param preparedDecree the last that this replica has taken
+     * @param preparedDecree this replica's last prepared decree
      */
     public void onOrder(@Nullable SaveOrder wanted, long preparedDecree) {
         SaveOrder before = order;
@@ -77,10 +76,10 @@ public final class PartitionCheckpoint {
     }
 
     /**
-     * Begins once the rows are there, and tells from time to time how far it is.
+     * Starts the upload once the required mutations are applied, and reports progress periodically.
      *
-     * @param preparedDecree the last that this replica has taken
-     * @param engine null while there is none to read from; an attempt on one that has gone begins anew
+     * @param preparedDecree this replica's last prepared decree
+     * @param engine null while unavailable; an unfinished attempt restarts if the engine is replaced
      */
     public void onTick(@Nullable Engine engine, long appliedDecree, long preparedDecree) {
         // A new primary may drop what was prepared and never acknowledged.
@@ -131,10 +130,10 @@ public final class PartitionCheckpoint {
         onNews.run();
     }
 
-    /** How far it is; null if nothing is wanted, or nothing has begun. */
+    /** Returns the progress; null if there is no order or the upload has not started. */
     public @Nullable SaveReport report() {
         UploadAttempt now = attempt;
-        // A new leader counts attempts anew, and means the one that goes on.
+        // A new leader restarts the attempt numbers, so report the running attempt under the number in its order.
         return now == null || order == null ? null : now.report().setAttempt(order.getAttempt());
     }
 
@@ -146,7 +145,7 @@ public final class PartitionCheckpoint {
         }
     }
 
-    /** The replica closes. */
+    /** Stops the upload when the replica closes. */
     public void close() {
         order = null;
         end();

@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the rows of a snapshot, once the node has a slot for it. Others may look at it, and stop it. */
+/** Uploads the rows of a snapshot once the node has a free slot. Other threads may query and stop it. */
 final class UploadAttempt {
     private static final Logger LOG = LoggerFactory.getLogger(UploadAttempt.class);
-    /** Rows are counted, and the throttle and the signal to stop looked at, after so many bytes. */
+    /** The number of bytes between progress updates and checks of the throttle and the stop signal. */
     private static final int BYTES_BETWEEN_LOOKS = 4 * 1024;
 
     /** Only deletion marks, which expire in the first second of 2016, have expired by then. */
     private static final long LONG_AGO_MS = (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 1) * 1000;
 
-    /** Beyond the time for which a store is retried. */
+    /** How long uploads may stall, in addition to the store's retry time, before they count as hung. */
     static final long HUNG_MS = 600_000;
 
     private final Gpid gpid;
@@ -63,12 +63,12 @@ final class UploadAttempt {
     private volatile @Nullable Thread runner;
 
     /**
-     * An attempt that has not begun.
+     * Creates an attempt without starting it.
      *
-     * @param rows closed by this
-     * @param rowsTotal a guess
+     * @param rows closed by this attempt
+     * @param rowsTotal the estimated number of rows
      * @param directory for the file that is being written
-     * @param onEnd called on any thread, however it ends
+     * @param onEnd called on any thread, regardless of the outcome
      */
     UploadAttempt(
             Gpid gpid,
@@ -135,15 +135,15 @@ final class UploadAttempt {
         return true;
     }
 
-    /** How far it is. */
+    /** The current progress. */
     SaveReport report() {
         return report;
     }
 
-    /** Ends it soon; what it has written is taken back. */
+    /** Stops the attempt asynchronously. Its uploaded files are deleted. */
     void stop() {
         stop.stop();
-        // One that waits for a thread would keep the engine open until it gets one.
+        // Release the snapshot now if the attempt is still queued, or it would keep the engine open.
         if (hasSnapshot.compareAndSet(true, false)) {
             rows.close();
             releaseSlot();
@@ -158,7 +158,7 @@ final class UploadAttempt {
         }
     }
 
-    /** A store may take long for what it was asked. */
+    /** Interrupts the upload, which may be blocked in a slow store request. */
     private synchronized void interrupt() {
         Thread thread = runner;
         if (thread != null) {
@@ -168,7 +168,7 @@ final class UploadAttempt {
 
     private synchronized void runBy(@Nullable Thread thread) {
         if (thread == null) {
-            var unused = Thread.interrupted(); // it was for this attempt, and not for what the thread does next
+            var unused = Thread.interrupted(); // clear the interrupt, so that it does not hit the thread's next task
         }
         runner = thread;
     }
@@ -219,12 +219,12 @@ final class UploadAttempt {
         }
     }
 
-    /** One way to bring the rows into a store. */
+    /** Opens the sink for one upload strategy: incremental or full. */
     private interface Way {
         PartitionSink open(BlockStore store) throws UnfitParentException;
     }
 
-    /** In the first way that is fit, the cheapest first. */
+    /** Uses the cheapest strategy that works: reuse the parent checkpoint, reuse the loaded set, or write all rows. */
     private void write() throws IOException, SourceException, StoppedException {
         if (order.isMarked()) {
             report = says(SavePhase.WRITING, 0, 0);
@@ -319,13 +319,13 @@ final class UploadAttempt {
                 sink.keep();
                 report = says(SavePhase.WRITTEN, count, bytes + unseen).setManifestDigest(digest);
             } finally {
-                // What is to be taken back is deleted without being interrupted.
+                // The cleanup of a failed upload must not be interrupted.
                 runBy(null);
             }
         }
     }
 
-    /** A store may take long to copy what has not changed. */
+    /** Counts a reused file as progress, because copying it within a store may be slow. */
     private void onTakenOver(long fileBytes) {
         takenOver.addAndGet(fileBytes);
         onProgress(0, 0);

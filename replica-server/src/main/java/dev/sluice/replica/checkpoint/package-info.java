@@ -1,4 +1,4 @@
-/** Members that write the rows of their partition into a store, for a checkpoint of the app. */
+/** Uploads a partition's rows for an app checkpoint. Read {@link dev.sluice.replica.checkpoint.PartitionCheckpoint} first. */
 @NullMarked
 package dev.sluice.replica.checkpoint;
 

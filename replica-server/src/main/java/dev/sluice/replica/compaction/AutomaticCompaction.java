@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts a replica whenever its engine reports wasted space. It shares the server's compaction slots with manual compactions.
- * Belongs to the replica's event loop.
+ * Compacts a replica whenever its engine reports wasted space. It shares the server's compaction slots with manual compactions. Confined to
+ * the replica's event loop.
  */
 public final class AutomaticCompaction {
     private static final Logger LOG = LoggerFactory.getLogger(AutomaticCompaction.class);
@@ -33,7 +33,7 @@ public final class AutomaticCompaction {
     /** What the last examination found, until a slot is free; null if nothing. */
     private @Nullable String waste;
 
-    /** @param maintenance runs what waits for the replica's disk */
+    /** Creates the scheduler; {@code maintenance} runs blocking I/O on the replica's disk. */
     public AutomaticCompaction(
             Gpid gpid, EventLoop loop, Executor maintenance, CompactionTurns turns, CompactionSpace space) {
         this.gpid = gpid;

@@ -13,12 +13,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What the envs of an app say about compaction. The meta server checks values when they are set; one that cannot be read here
+ * The manual compaction settings in an app's envs. The meta server validates values when they are set; one that cannot be parsed here
  * counts as absent.
  *
- * @param onceTrigger {@code manual_compact.once.trigger_time}; 0 for none. Each value that differs from the one before asks
- *     for one compaction
- * @param periodicTimes {@code manual_compact.periodic.trigger_time}: times of the day, by the clock on the server's wall
+ * @param onceTrigger {@code manual_compact.once.trigger_time}; 0 for none. Each change of the value requests one compaction
+ * @param periodicTimes {@code manual_compact.periodic.trigger_time}: times of day in the server's time zone
  */
 record CompactionEnvs(
         boolean isDisabled,
@@ -28,8 +27,8 @@ record CompactionEnvs(
         Order periodic,
         int concurrentMax) {
     /**
-     * A time of the day asks for a compaction for so long after it has passed: an env that is set in the afternoon does not mean the
-     * night before, and a server that is down for a moment does not miss the night.
+     * How long a periodic compaction stays due after its time. Setting the env in the afternoon thus does not trigger last night's run,
+     * while a server that is briefly down does not miss it.
      */
     static final long PERIODIC_WINDOW_SECONDS = 3_600;
 
@@ -45,7 +44,7 @@ record CompactionEnvs(
     private static final String PERIODIC_LEVEL = "manual_compact.periodic.target_level";
     private static final String PERIODIC_LAST = "manual_compact.periodic.bottommost_level_compaction";
 
-    /** How to compact. */
+    /** The parameters of a compaction. */
     record Order(int targetLevel, boolean rewritesLast) {
         private static Order of(Map<String, String> envs, String level, String last) {
             long wanted = number(envs, level, 1, Engine.ANY_LEVEL);
@@ -87,11 +86,11 @@ record CompactionEnvs(
     }
 
     /**
-     * What is to be done now.
+     * Returns the compaction that is due now, if any.
      *
-     * @param last of the replica
+     * @param last the replica's last completed compaction
      * @param nowSeconds since 1970
-     * @param zone of the times of the day
+     * @param zone the time zone of the periodic times
      */
     Optional<CompactionOrder> due(CompactionMark last, long nowSeconds, ZoneId zone) {
         if (isDisabled) {
@@ -110,12 +109,12 @@ record CompactionEnvs(
         return isTime ? Optional.of(periodicOrder()) : Optional.empty();
     }
 
-    /** One from the future has been noted by another clock, and says nothing. */
+    /** A completion time in the future was recorded by another clock, and is ignored. */
     private static boolean isBetween(long from, long finished, long now) {
         return from <= finished && finished <= now;
     }
 
-    /** For a compaction that was due at a time of the day, as the envs are now; empty if they ask for none any more. */
+    /** Returns the current order for a queued periodic compaction; empty if the envs no longer request one. */
     Optional<CompactionOrder> stillDue() {
         return isDisabled || periodicTimes.isEmpty() ? Optional.empty() : Optional.of(periodicOrder());
     }

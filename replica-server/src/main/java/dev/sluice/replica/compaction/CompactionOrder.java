@@ -5,9 +5,9 @@ import dev.sluice.replica.engine.Engine;
 /**
  * A compaction that is due.
  *
- * @param isPeriodic asked for by a time of the day; else by {@code manual_compact.once.trigger_time}
+ * @param isPeriodic triggered by a time of day rather than by {@code manual_compact.once.trigger_time}
  * @param targetLevel as for {@link Engine#compact}
  * @param rewritesLast as for {@link Engine#compact}
- * @param concurrentMax it begins only while fewer run on the node, of whatever apps
+ * @param concurrentMax it starts only while fewer compactions run on the node, across all apps
  */
 record CompactionOrder(boolean isPeriodic, int targetLevel, boolean rewritesLast, int concurrentMax) {}

@@ -2,12 +2,12 @@ package dev.sluice.replica.compaction;
 
 import java.io.IOException;
 
-/** Room on a replica's disk for what a compaction writes before it gives back what was there. */
+/** Checks that a replica's disk has the temporary space that a compaction needs. */
 @FunctionalInterface
 public interface CompactionSpace {
     /**
-     * Throws {@code DiskFullException} if so many bytes are not free beside what is promised to loads and learning. Nothing is
-     * promised: who compacts keeps neither of them out. May wait for the disk.
+     * Throws {@code DiskFullException} unless this many bytes are free beyond the reservations of loads and learning. Reserves nothing, so
+     * a compaction never blocks those. May block on the disk.
      */
     void require(long bytes) throws IOException;
 }

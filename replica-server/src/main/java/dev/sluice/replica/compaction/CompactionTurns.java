@@ -5,7 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How many manual and automatic compactions run at once on a node. Safe for use by several threads. */
+/** Limits the number of concurrent manual and automatic compactions on a node. Thread-safe. */
 public final class CompactionTurns {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionTurns.class);
 
@@ -13,17 +13,17 @@ public final class CompactionTurns {
     private final int max;
     private int running;
 
-    /** @param executor has a thread for each of {@code max}, since a compaction may take hours */
+    /** Creates the limiter. {@code executor} needs {@code max} threads, since a compaction may take hours. */
     public CompactionTurns(Executor executor, int max) {
         this.executor = executor;
         this.max = max;
     }
 
     /**
-     * Runs a compaction if there is a turn for it.
+     * Starts a compaction if a slot is free.
      *
-     * @param runningMax it begins only while fewer run, of whatever apps
-     * @return false if it does not
+     * @param runningMax an additional limit on the node's running compactions, across all apps
+     * @return false if it was not started
      */
     synchronized boolean begin(int runningMax, Runnable compaction) {
         if (running >= Math.min(max, runningMax)) {

@@ -6,24 +6,24 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 
 /**
- * How far a replica is with the compactions that were asked for.
+ * The manual compaction progress of a replica.
  *
- * @param last that has finished
- * @param lastTookMs what that took; 0 if not this process did it here
- * @param queuedAtMs since when one waits for its turn, since 1970; 0 for none
- * @param startedAtMs since when one runs, since 1970; 0 for none
+ * @param last the last completed compaction
+ * @param lastTookMs its duration; 0 unless this process ran it
+ * @param queuedAtMs when the pending compaction was queued, since 1970; 0 for none
+ * @param startedAtMs when the running compaction started, since 1970; 0 for none
  */
 public record CompactionView(CompactionMark last, long lastTookMs, long queuedAtMs, long startedAtMs) {
     static final CompactionView NONE = new CompactionView(CompactionMark.NONE, 0, 0, 0);
 
-    /** What an operator calls it. */
+    /** The state shown to operators. */
     public enum State {
-        /** None has finished. */
+        /** No compaction is pending, and none has ever finished. */
         IDLE,
-        /** Waits for its turn. */
+        /** A compaction is waiting to start. */
         QUEUING,
         RUNNING,
-        /** The last has finished. */
+        /** The last compaction has finished. */
         FINISHED
     }
 
@@ -37,7 +37,7 @@ public record CompactionView(CompactionMark last, long lastTookMs, long queuedAt
         return last.finishedAtSeconds() == 0 ? State.IDLE : State.FINISHED;
     }
 
-    /** In words, as Pegasus' servers put it. */
+    /** Formats the progress as Pegasus servers do. */
     public String describe(ZoneId zone) {
         StringBuilder text = new StringBuilder("last finish at [")
                 .append(last.finishedAtSeconds() == 0 ? "-" : time(last.finishedAtSeconds() * 1000, zone))

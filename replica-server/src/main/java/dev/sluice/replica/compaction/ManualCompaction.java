@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts a replica when the envs of its app ask for it. Every member does so for itself, since files are no part of what is
- * replicated; what has finished is noted in the engine, so that a restart does not begin again. Belongs to the replica's event
- * loop, but for {@link #view}.
+ * Compacts a replica when its app's envs request it. Each member compacts independently, since files are not replicated. Completion is
+ * recorded in the engine, so that a restart does not repeat the work. Confined to the replica's event loop, except for {@link #view}.
  */
 public final class ManualCompaction {
     private static final Logger LOG = LoggerFactory.getLogger(ManualCompaction.class);
@@ -32,27 +31,27 @@ public final class ManualCompaction {
     private final Runnable onFinished;
     private Map<String, String> envs = Map.of();
     private CompactionEnvs wanted = CompactionEnvs.of(envs);
-    /** One was due at a time of the day, and has not had its turn. */
+    /** A periodic compaction became due and has not run yet. */
     private boolean periodicWaits;
 
     private boolean running;
     private long nextAtMs;
     private long notBeforeMs;
-    /** The last that this process has done here, and what it took. */
+    /** The last compaction that this process ran, and its duration. */
     private CompactionMark done = CompactionMark.NONE;
 
     private long doneTookMs;
     private volatile CompactionView view = CompactionView.NONE;
 
     /**
-     * Options.
+     * The server's settings for manual compactions.
      *
-     * @param minIntervalSeconds from the end of a compaction of a replica to the begin of its next
-     * @param zone of times of the day
+     * @param minIntervalSeconds minimum time from the end of a replica's compaction to the start of its next
+     * @param zone the time zone of the periodic times
      */
     public record Settings(int minIntervalSeconds, ZoneId zone) {}
 
-    /** @param onFinished on the loop, when {@link #view} tells of another compaction that has finished */
+    /** Creates the scheduler; {@code onFinished} runs on the loop when {@link #view} shows a newly completed compaction. */
     public ManualCompaction(
             Gpid gpid,
             EventLoop loop,
@@ -72,16 +71,16 @@ public final class ManualCompaction {
         return running;
     }
 
-    /** As of the last tick; any thread. */
+    /** The progress as of the last tick. Thread-safe. */
     public CompactionView view() {
         return view;
     }
 
     /**
-     * Begins what is due.
+     * Starts a compaction if one is due.
      *
-     * @param envsNow of the app
-     * @param mayBegin false for one that is no member, or whose disk is nearly full: what is due waits
+     * @param envsNow the app's current envs
+     * @param mayBegin false keeps a due compaction queued, for example on a learner or a nearly full disk
      */
     public void onTick(Engine engine, Map<String, String> envsNow, boolean mayBegin) {
         if (running || loop.nowMs() < nextAtMs) {
@@ -111,7 +110,7 @@ public final class ManualCompaction {
         view = new CompactionView(last, last.equals(done) ? doneTookMs : 0, queuedAtMs, startedAtMs);
     }
 
-    /** One that was due at a time of the day stays so until it has had its turn. */
+    /** Returns the due compaction, if any. A periodic one stays due until it has run. */
     private @Nullable CompactionOrder order(CompactionMark last) {
         CompactionOrder order = wanted.due(last, loop.wallMs() / 1000, settings.zone())
                 .or(() -> periodicWaits ? wanted.stillDue() : Optional.empty())
@@ -120,7 +119,7 @@ public final class ManualCompaction {
         return order;
     }
 
-    /** A mark from the future was made by another clock, and holds nothing back. */
+    /** Checks the minimum interval. A completion time in the future was recorded by another clock, and is ignored. */
     private boolean hasRested(CompactionMark last) {
         long restedSeconds = loop.wallMs() / 1000 - last.finishedAtSeconds();
         return loop.nowMs() >= notBeforeMs && (restedSeconds < 0 || restedSeconds >= settings.minIntervalSeconds());
@@ -138,7 +137,7 @@ public final class ManualCompaction {
         });
     }
 
-    /** On a thread of the compactions; null if it was not done. */
+    /** Runs on a compaction thread. Returns null on failure. */
     private @Nullable CompactionMark compact(Engine engine, CompactionOrder order, long trigger) {
         try {
             space.require(engine.compactionBytes(order.rewritesLast()));
@@ -148,7 +147,7 @@ public final class ManualCompaction {
             engine.noteCompaction(mark);
             return mark;
         } catch (EngineException e) {
-            if (e.kind() == EngineException.Kind.OTHER) { // cut short, most likely
+            if (e.kind() == EngineException.Kind.OTHER) { // most likely cancelled
                 LOG.warn("{}: not compacted{}: {}", gpid, LATER, e.getMessage());
             } else {
                 LOG.warn("{}: not compacted{}", gpid, LATER, e);

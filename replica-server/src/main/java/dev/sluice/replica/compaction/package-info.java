@@ -1,6 +1,6 @@
 /**
- * Compaction that an operator asks for, by envs of an app: when one is due, how many run at once on a node, and how far a
- * replica is. What is rewritten is the engine's affair.
+ * Schedules manual and automatic compactions, limits their concurrency and tracks their progress. The engine does the actual work. Read
+ * {@link dev.sluice.replica.compaction.ManualCompaction} first.
  */
 @NullMarked
 package dev.sluice.replica.compaction;

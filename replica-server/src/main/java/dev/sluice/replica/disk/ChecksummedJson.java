@@ -29,7 +29,7 @@ public final class ChecksummedJson {
 
     private ChecksummedJson() {}
 
-    /** The content of a file with these fields. */
+    /** Serializes the fields with their checksum. */
     public static byte[] encode(ObjectNode fields) throws IOException {
         return JSON.writerWithDefaultPrettyPrinter()
                 .writeValueAsBytes(fields.deepCopy().put(CHECKSUM, checksum(fields)));

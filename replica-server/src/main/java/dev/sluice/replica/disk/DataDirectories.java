@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directories of a node. One that cannot be written when the node starts is left out; one that fails later is noted
- * until it can be written again. Safe for use by several threads.
+ * The data directories of a node. A directory that is unwritable at startup is excluded; one that fails later is marked as failed until it
+ * is writable again. Thread-safe.
  */
 public final class DataDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectories.class);
     private static final String PROBE = "probe.tmp";
     private static final int PROBE_BYTES = 4096;
-    /** How the system says it, if it speaks English. */
+    /** The operating system's messages for a full disk, in an English locale. */
     private static final List<String> FULL = List.of("No space left on device", "Disk quota exceeded");
 
     private final FileSystem files;
@@ -33,7 +33,7 @@ public final class DataDirectories {
     private final List<DataDirectory> usable;
     private final Map<DataDirectory, DiskLedger> ledgers = new ConcurrentHashMap<>();
     private final Map<DataDirectory, WriteRoom> rooms = new ConcurrentHashMap<>();
-    /** In the order of the option. */
+    /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
     private DataDirectories(
@@ -44,17 +44,17 @@ public final class DataDirectories {
         this.usable = usable;
     }
 
-    /** For a node whose process may open as many files as it likes. */
+    /** Opens the directories without a limit on open files. */
     public static DataDirectories open(FileSystem files, List<DataDirectory> wanted, int availablePercentMin)
             throws IOException {
         return open(files, wanted, availablePercentMin, OpenFiles.unlimited());
     }
 
     /**
-     * Makes the directories that are not there, and tries each of them. Throws if none can be used.
+     * Creates missing directories and probes each with a test write. Throws if none is usable.
      *
-     * @param availablePercentMin a disk with less free space takes no more replicas and no writes of clients
-     * @param openFiles limits how many replicas the node takes
+     * @param availablePercentMin a disk with less free space accepts no new replicas and no client writes
+     * @param openFiles limits the number of replicas on the node
      */
     public static DataDirectories open(
             FileSystem files, List<DataDirectory> wanted, int availablePercentMin, OpenFiles openFiles)
@@ -84,7 +84,7 @@ public final class DataDirectories {
         return opened;
     }
 
-    /** Makes the directory and those above it, so that they survive loss of power before anything in them counts. */
+    /** Creates the directory and its parents durably, so that they survive a power loss. */
     private static void make(FileSystem files, Path path) throws IOException {
         List<Path> missing = new ArrayList<>();
         for (Path at = path.toAbsolutePath(); at != null && !files.exists(at); at = at.getParent()) {
@@ -99,17 +99,17 @@ public final class DataDirectories {
         }
     }
 
-    /** Those that could be used when the node started. */
+    /** The directories that were usable at startup. */
     public List<DataDirectory> usable() {
         return List.copyOf(usable);
     }
 
-    /** All, also those that were left out, as they were measured last. */
+    /** The last measured status of all directories, including excluded ones. */
     public synchronized List<DiskStatus> statuses() {
         return List.copyOf(statuses.values());
     }
 
-    /** The directory that a path lies in. */
+    /** Returns the data directory that contains the path. */
     public DataDirectory of(Path path) {
         for (DataDirectory directory : usable) {
             if (path.startsWith(directory.path())) {
@@ -124,8 +124,8 @@ public final class DataDirectories {
     }
 
     /**
-     * Where a new replica goes: among the disks in order with enough room the one with the fewest replicas of its app, then
-     * with the fewest replicas, then with the most free space. Throws with the numbers if there is none.
+     * Chooses the directory for a new replica among the healthy disks with enough space: by fewest replicas of its app, then fewest
+     * replicas, then most free space. Throws with the reasons if there is none.
      */
     public synchronized DataDirectory place(
             ToLongFunction<DataDirectory> replicasOfApp, ToLongFunction<DataDirectory> replicas) throws IOException {
@@ -143,7 +143,7 @@ public final class DataDirectories {
                         + usable.stream().map(this::refusal).toList()));
     }
 
-    /** Why the disk of a path takes no more data; null if it does. */
+    /** Returns why the path's disk accepts no more data, or null if it does. */
     public synchronized @Nullable String refusal(Path path) {
         return refusal(of(path));
     }
@@ -162,7 +162,7 @@ public final class DataDirectories {
                 : null;
     }
 
-    /** For whoever writes below that path. */
+    /** Returns the write headroom of the path's disk. */
     public WriteRoom room(Path path) {
         return room(of(path));
     }
@@ -176,14 +176,14 @@ public final class DataDirectories {
         return rooms.computeIfAbsent(directory, each -> new WriteRoom());
     }
 
-    /** What of the disk of a path is promised to downloads and learning. */
+    /** Returns the space reservations of downloads and learning on the path's disk. */
     public DiskLedger ledger(Path path) {
         DataDirectory directory = of(path);
         return ledgers.computeIfAbsent(
                 directory, each -> new DiskLedger(each.toString(), () -> files.usableBytes(each.path())));
     }
 
-    /** Reading or writing failed where the path lies: noted until {@link #check} finds it mended. Blocks the first time. */
+    /** Marks the path's disk as failed after an I/O error, until {@link #check} finds it writable. Blocks on the first error. */
     public void noteTrouble(Path path, String message) {
         DataDirectory directory = of(path);
         if (status(directory).trouble() == null) {
@@ -192,24 +192,24 @@ public final class DataDirectories {
         }
     }
 
-    /** True if there is too little room where the path lies, or was when that error came: the disk is not broken then. */
+    /** True if the path's disk is low on space or the error indicates a full disk, as opposed to a failing one. */
     public synchronized boolean isFull(Path path, String error) {
         return status(of(path)).roomBytes(availablePercentMin) < 0
                 || FULL.stream().anyMatch(error::contains);
     }
 
-    /** What is broken where the path lies; null if nothing is, or there is only too little room. */
+    /** Returns the failure of the path's disk; null if it is healthy or only full. */
     public synchronized @Nullable String failure(Path path) {
         String trouble = status(of(path)).trouble();
         return trouble == null || isFull(path, trouble) ? null : trouble;
     }
 
-    /** True if something failed there and was not mended since. */
+    /** True if the path's disk had an error and has not recovered yet. */
     public synchronized boolean isInTrouble(Path path) {
         return status(of(path)).trouble() != null;
     }
 
-    /** Measures one of the usable, and tries it again if it has failed. Blocks. */
+    /** Measures a usable directory, and probes it again if it has failed. Blocks. */
     public void check(DataDirectory directory) {
         String trouble = status(directory).trouble();
         if (trouble != null) {
@@ -224,7 +224,7 @@ public final class DataDirectories {
         measure(directory, trouble);
     }
 
-    /** As it was measured last. */
+    /** The last measured status. */
     public synchronized DiskStatus status(DataDirectory directory) {
         DiskStatus status = statuses.get(directory);
         return status == null ? new DiskStatus(directory, 0, 0, null) : status;
@@ -242,7 +242,7 @@ public final class DataDirectories {
             measured = new DiskStatus(
                     directory, files.totalBytes(directory.path()), files.usableBytes(directory.path()), trouble);
         } catch (IOException e) {
-            // Once: it is looked at every second.
+            // Log only once, because this runs every second.
             if (status(directory).trouble() == null) {
                 LOG.error("{}: size and free space are unknown", directory, e);
             }

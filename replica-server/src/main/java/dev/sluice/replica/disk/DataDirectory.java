@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Where a node keeps replicas; usually a disk of its own.
+ * A directory in which a node stores replicas, usually on its own disk.
  *
- * @param tag names it to administrators
- * @param path absolute
+ * @param tag the name shown to operators
+ * @param path an absolute path
  */
 public record DataDirectory(String tag, Path path) {
     private static final int TAG_LENGTH_MAX = 64;
 
     /**
-     * Reads {@code tag:dir,tag2:dir2}; a directory without a tag gets {@code data}, or {@code data} and its number. Throws
-     * {@link ConfigException} that names what is twice, empty or malformed.
+     * Parses {@code tag:dir,tag2:dir2}. A directory without a tag gets {@code data}, followed by its position unless it is the first.
+     * Throws {@link ConfigException} for a duplicate, empty or malformed entry.
      */
     public static List<DataDirectory> parse(String option) {
         List<DataDirectory> directories = new ArrayList<>();

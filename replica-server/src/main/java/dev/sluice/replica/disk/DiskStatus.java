@@ -3,18 +3,18 @@ package dev.sluice.replica.disk;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a data directory stands.
+ * The status of a data directory.
  *
  * @param capacityBytes size of its disk; 0 if unknown
- * @param availableBytes still to be written there
- * @param trouble what is wrong with it; null: nothing
+ * @param availableBytes free space on its disk
+ * @param trouble its current error; null if there is none
  */
 public record DiskStatus(
         DataDirectory directory,
         long capacityBytes,
         long availableBytes,
         @Nullable String trouble) {
-    /** What is free beyond that share of the disk; negative if it is nearly full. */
+    /** The free space above the required minimum; negative if the disk is nearly full. */
     long roomBytes(int availablePercentMin) {
         return capacityBytes == 0
                 ? Long.MAX_VALUE

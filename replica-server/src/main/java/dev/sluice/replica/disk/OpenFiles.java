@@ -7,31 +7,33 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many replicas fit under the process's limit of open files. A replica keeps its log and some files of its engine open, and
- * up to a number of tables; a share of the limit is left to compactions, loads and connections, which would fail without a file and
- * take replicas with them that work.
+ * Computes how many replicas fit within the process's file descriptor limit. Each replica keeps its log, some engine files and a bounded
+ * number of SST files open. Part of the limit is reserved for compactions, loads and connections, whose failure would take down healthy
+ * replicas.
  */
 public final class OpenFiles {
-    /** A log, and of RocksDB its lock, manifest, information log, write-ahead log and four times the directory. */
+    /** The mutation log, and RocksDB's lock, MANIFEST, info log, WAL and four directory handles. */
     private static final int FILES_BESIDE_TABLES = 9;
 
     private static final int TABLES_MIN = 10;
-    /** RocksDB takes so many off for itself. */
+    /** RocksDB subtracts this from {@code max_open_files} for its own use. */
     private static final int ENGINE_RESERVE = 10;
 
     private final long limit;
     private final LongSupplier open;
 
     /**
+     * Creates a budget.
+     *
      * @param limit {@link Long#MAX_VALUE} for none
-     * @param open how many are open now, by whomever in the process
+     * @param open the number of files currently open in the whole process
      */
     public OpenFiles(long limit, LongSupplier open) {
         this.limit = limit;
         this.open = open;
     }
 
-    /** Those of this process. */
+    /** The budget of this process. */
     public static OpenFiles ofProcess() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? new OpenFiles(system.getMaxFileDescriptorCount(), system::getOpenFileDescriptorCount)
@@ -52,12 +54,12 @@ public final class OpenFiles {
         return limit == Long.MAX_VALUE ? -1 : Math.toIntExact(tables() + ENGINE_RESERVE);
     }
 
-    /** So many replicas fit. */
+    /** The maximum number of replicas. */
     public long replicasMax() {
         return (limit - reserve()) / (FILES_BESIDE_TABLES + tables());
     }
 
-    /** Why a node that has, or is making, so many replicas takes no other one; null if it does. */
+    /** Returns why a node with this many replicas, including those being created, cannot take another; null if it can. */
     public @Nullable String refusal(long replicas) {
         long now = open.getAsLong();
         if (replicas < replicasMax() && now + FILES_BESIDE_TABLES + tables() <= limit - reserve()) {
@@ -83,8 +85,8 @@ public final class OpenFiles {
     }
 
     /**
-     * Half of a higher limit, about, is for more replicas and half for more tables of each: one that is closed has to be opened for
-     * the next read.
+     * Open SST files per replica. It grows with the square root of the limit, so a higher limit allows both more replicas and more open
+     * files for each, which saves reopening them for reads.
      */
     private long tables() {
         return Math.max(TABLES_MIN, (long) Math.sqrt((double) limit) / 3);

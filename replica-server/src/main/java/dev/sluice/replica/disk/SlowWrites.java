@@ -3,8 +3,8 @@ package dev.sluice.replica.disk;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says when a disk makes writes wait for seconds: once when that begins, and once when there was none of it for a minute. A disk
- * that stops every few seconds is told once.
+ * Detects disk writes that stall for seconds. It reports once when the stalls begin and once after a minute without any, so a disk that
+ * stalls every few seconds is reported only once.
  */
 public final class SlowWrites {
     private static final long LONG_MS = 2_000;
@@ -19,16 +19,16 @@ public final class SlowWrites {
         this.directory = directory;
     }
 
-    /** True from the first long wait on, until that is over. */
+    /** True from the first stall until a minute after the last. */
     public boolean isSlow() {
         return slow;
     }
 
     /**
-     * Looks again, every second or so.
+     * Takes a sample; called about once a second.
      *
-     * @param waitedMs how long what is being written to a log there has waited until now
-     * @return what is to be told; null: nothing new
+     * @param waitedMs how long the current log write on this disk has been waiting
+     * @return the message to log, or null if nothing has changed
      */
     public @Nullable String look(long nowMs, long waitedMs) {
         if (waitedMs >= LONG_MS) {

@@ -3,55 +3,54 @@ package dev.sluice.replica.disk;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How much may still be written to a disk before it counts as nearly full. It is right also between two looks at the disk: what
- * replicas append to their logs is taken off at once, and what they have not flushed yet will be written once more. Safe for use
- * by several threads.
+ * Tracks how much can be written to a disk before it counts as nearly full. It stays accurate between measurements: log appends are
+ * subtracted immediately, and unflushed data is subtracted again for its future flush. Thread-safe.
  */
 public final class WriteRoom {
-    /** Written since the last look, to logs and by flushes. */
+    /** Bytes written by log appends and flushes since the last measurement. */
     private final AtomicLong written = new AtomicLong();
 
     private final AtomicLong unflushed = new AtomicLong();
     private volatile long measured = Long.MAX_VALUE;
 
-    /** So many bytes are on their way to a log and to memory. */
+    /** Accounts for bytes appended to a log, which also go into a memtable. */
     public void onAppended(long bytes) {
         written.addAndGet(bytes);
         unflushed.addAndGet(bytes);
     }
 
-    /** So many bytes were in a log already when the process began, and are in memory again. */
+    /** Accounts for bytes replayed from a log into a memtable at startup. */
     public void onReplayed(long bytes) {
         unflushed.addAndGet(bytes);
     }
 
-    /** So many of these bytes are flushed, or will never be. */
+    /** Accounts for unflushed bytes that were flushed or discarded. */
     public void onFlushed(long bytes) {
         written.addAndGet(bytes);
         unflushed.addAndGet(-bytes);
     }
 
-    /** What has to be written of what is in memory only. */
+    /** The bytes that still have to be flushed. */
     public long unflushedBytes() {
         return Math.max(0, unflushed.get());
     }
 
-    /** True if no more is to be written. */
+    /** True if no headroom is left. */
     public boolean isUsedUp() {
         return leftBytes() < 0;
     }
 
-    /** What may still be written; negative if the disk is beyond its limit. */
+    /** The remaining headroom; negative if the disk is beyond its limit. */
     public long leftBytes() {
         return measured - written.get() - unflushedBytes();
     }
 
-    /** Begins a look at the disk; its result goes to {@link #measured} with what this returns. */
+    /** Starts a measurement. Pass the returned value to {@link #measured}. */
     long begin() {
         return written.get();
     }
 
-    /** @param bytes that were free at some time since, without those that are to stay free */
+    /** Ends a measurement; {@code bytes} is the free space above the required minimum. */
     void measured(long bytes, long appendedBefore) {
         measured = bytes;
         written.addAndGet(-appendedBefore);

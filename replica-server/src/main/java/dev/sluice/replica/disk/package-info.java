@@ -1,5 +1,6 @@
 /**
- * The data directories of a node: which of them can be used, how full they are, and where a new replica goes.
+ * The data directories of a node: their health, their free space and the placement of new replicas. Read {@link
+ * dev.sluice.replica.disk.DataDirectories} first.
  */
 @NullMarked
 package dev.sluice.replica.disk;

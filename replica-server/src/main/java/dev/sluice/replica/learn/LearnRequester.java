@@ -156,7 +156,7 @@ public final class LearnRequester {
         installer.install(learnId);
     }
 
-    /** A member needs nothing of what it fetched as a learner. */
+    /** Deletes any leftover checkpoint download once the replica is a member. */
     public void onMember() {
         services.maintenance(fetching).execute(() -> {
             try {

@@ -31,11 +31,11 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives learners what a primary's role says that they need: the log's tail, or a checkpoint. */
+/** The primary's side of learning: sends a learner the log tail or a checkpoint, as the role decides. */
 public final class LearnResponder {
     private static final Logger LOG = LoggerFactory.getLogger(LearnResponder.class);
     private static final int LEARN_BYTES_MAX = 4 << 20;
-    /** One that has not asked for so long does not go on. */
+    /** A learner that sends no request for this long no longer holds back log truncation. */
     private static final long READING_MS_MAX = 60_000;
 
     private final LearnServices services;
@@ -50,7 +50,7 @@ public final class LearnResponder {
     private final RoleHost replica;
     private final Map<Long, Responder<LearnReply>> unanswered = new HashMap<>();
 
-    /** Where each learner stands that is taught from the log, and when it asked. */
+    /** The next decree and last request time of each learner that catches up from the log. */
     private final Map<HostPort, Reading> readings = new HashMap<>();
 
     private long lastToken;
@@ -113,16 +113,16 @@ public final class LearnResponder {
         try {
             replica.perform(replica.role().onLearnAsked(token, ask, loop.nowMs()));
         } catch (RuntimeException | Error e) {
-            unanswered.remove(token); // who called answers
+            unanswered.remove(token); // the caller sends the error reply
             throw e;
         }
     }
 
-    /** Says how the learner's committed mutations contradict this primary's, if they do. */
+    /** Describes the conflict between the learner's committed mutations and this primary's, if there is one. */
     private Optional<String> findDivergence(Request request) {
         LearnAsk ask = request.ask();
         Role role = replica.role();
-        // Only a primary that has committed all that it took over knows the whole history.
+        // Only a primary that has committed its inherited mutations knows the whole history.
         if (request.lastCommittedBallot().isEmpty()
                 || ask.needsCheckpoint()
                 || !role.status().serving()
@@ -141,7 +141,7 @@ public final class LearnResponder {
                     : Optional.of(
                             "its decree " + decree + " is of ballot " + theirs + ", the primary's of ballot " + ours);
         } catch (LogException e) {
-            // The lesson needs the same segment, and reports the damage.
+            // Serving the request reads the same segment, and reports the corruption.
             LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, ask.learner(), e);
             return Optional.empty();
         }
@@ -202,7 +202,8 @@ public final class LearnResponder {
         Engine source = slot.watched();
         long known = Math.min(ask.lastCommitted(), history.committed());
         if (source.appliedDecree() < known) {
-            // A full disk holds it up, say. The learner may be the only other one that has what it would lose.
+            // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
+            // applied.
             responder.reply(GroupMessages.refusal(
                     ErrorCode.ERR_CHECKPOINT_FAILED,
                     "applied up to " + source.appliedDecree() + " here, and the learner has " + known + ": ask again"));
@@ -225,7 +226,7 @@ public final class LearnResponder {
         }));
     }
 
-    /** For a member that lags. */
+    /** Reads the log for a lagging peer. */
     public void readLog(Effect.ReadLog effect) {
         loop.execute(() -> {
             if (!replica.isClosed()) {
@@ -236,7 +237,7 @@ public final class LearnResponder {
         });
     }
 
-    /** A log that cannot be read has nothing to give: the peer gives its place up, or learns from a checkpoint. */
+    /** Returns no mutations if the log is unreadable. The peer is then replaced, or learns from a checkpoint. */
     private List<Mutation> readLog(long fromDecree, int bytesMax) {
         try {
             return log.read(fromDecree, bytesMax);
@@ -250,7 +251,7 @@ public final class LearnResponder {
         }
     }
 
-    /** The replica closes: nobody learns here. */
+    /** Fails all pending learn requests. */
     public void close() {
         unanswered.values().forEach(asked -> asked.fail(ErrorCode.ERR_INVALID_STATE));
         unanswered.clear();

@@ -5,15 +5,15 @@ import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.History;
 
 /**
- * Tells under which ballots a replica's mutations were proposed. Replicas that have the same ballot at a decree have the same history up
- * to it. Elections rank replicas by that ballot, and a primary compares it with a learner's. Belongs to the replica's loop.
+ * Looks up the ballot under which a mutation was proposed. Replicas that have the same ballot at a decree have the same history up to it.
+ * Elections rank replicas by that ballot, and a primary compares it with a learner's. Confined to the replica's event loop.
  */
 public final class Lineage {
     public static final long UNKNOWN = 0;
 
     private final History history;
     private final MutationLog log;
-    /** Where the log lost the mutations that led to the engine's rows; -1 if it did not. */
+    /** The engine's decree if the log has lost the mutations that led to it; otherwise -1. */
     private long brokenAt;
 
     private long cachedDecree = -1;

@@ -1,11 +1,11 @@
 package dev.sluice.replica.learn;
 
-/** Holds transfers back. */
+/** Limits the rate of checkpoint transfers. */
 @FunctionalInterface
 public interface Throttle {
     /** Never waits. */
     Throttle NONE = bytes -> {};
 
-    /** Waits until so many bytes may go. */
+    /** Blocks until this many bytes may be transferred. */
     void acquire(int bytes) throws InterruptedException;
 }

@@ -9,19 +9,19 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that lies on a disk and cannot be opened, or is not to be as it is. */
+/** A replica on disk that cannot be opened, or was taken out of service. */
 final class DamagedReplica {
     private final ReplicaDirectory directory;
-    /** What it says it is; null if that was not looked at. */
+    /** Null if the identity was not read. */
     private final ReplicaDirectory.@Nullable Identity identity;
 
     private final String message;
-    /** A later release has written it: nothing takes its place. */
+    /** It was written by a newer release, so it must not be replaced. */
     private final boolean isNewer;
 
-    /** Its disk had no room to open it: it is opened once there is some, whoever else has the data. */
+    /** Opening failed on a full disk. It is retried once there is space, even if other replicas have the data. */
     private final boolean waitsForRoom;
-    /** It does not lie there any more: what does is left of a try to make it anew. */
+    /** Its directory has been moved aside. Anything at the path is left from a failed attempt to recreate it. */
     private volatile boolean isAside;
 
     private @Nullable PartitionDirective newest;
@@ -39,7 +39,7 @@ final class DamagedReplica {
         this.waitsForRoom = waitsForRoom;
     }
 
-    /** One that this kept from being opened. */
+    /** A replica that could not be opened because of the failure. */
     static DamagedReplica by(
             Exception failure,
             ReplicaDirectory directory,
@@ -56,7 +56,7 @@ final class DamagedReplica {
         return new DamagedReplica(directory, null, String.valueOf(cause.getMessage()), false, false);
     }
 
-    /** One that was open, and is to learn anew. */
+    /** A replica that was open and must be rebuilt by learning. */
     static DamagedReplica takenOut(ReplicaDirectory directory) {
         return new DamagedReplica(directory, null, "taken out", false, false);
     }
@@ -73,7 +73,7 @@ final class DamagedReplica {
         return message;
     }
 
-    /** Why it is not open, for the log. */
+    /** Describes why the replica is not open, for logging. */
     String describe() {
         if (isNewer) {
             return "of a later release, and left alone";
@@ -91,7 +91,7 @@ final class DamagedReplica {
         isAside = true;
     }
 
-    /** What the leader wants by now; what it said before does not count any more. */
+    /** Records the directive if it is the newest so far. */
     void hear(PartitionDirective directive) {
         newest = ReplicaTable.newer(newest, directive);
     }
@@ -101,12 +101,12 @@ final class DamagedReplica {
         return newest;
     }
 
-    /** True if one that learns may take its place. */
+    /** True if a new learner may replace it. */
     boolean mayBeReplaced() {
         return !isNewer && !waitsForRoom;
     }
 
-    /** True if it may be opened as it is once its disk is in order, whatever the leader does with others. */
+    /** True if opening may be retried once the disk is healthy: the disk was only full, or this is the only member. */
     boolean mayOpenAgain(Predicate<PartitionDirective> isAlone) {
         return !isAside && !isNewer && (waitsForRoom || (newest != null && isAlone.test(newest)));
     }

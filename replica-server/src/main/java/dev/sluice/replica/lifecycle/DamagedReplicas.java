@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes damaged replicas out, and opens those again of which nobody else has the data. Belongs to the control loop. */
+/** Takes damaged replicas out of service, and reopens those that hold the only copy of their data. Confined to the control loop. */
 final class DamagedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(DamagedReplicas.class);
 
@@ -49,7 +49,7 @@ final class DamagedReplicas {
         this.onReport = onReport;
     }
 
-    /** An open one that is damaged learns anew, as one that was found so. */
+    /** Closes an open replica and registers it as damaged, so that it is rebuilt by learning. */
     void takeOut(Replica replica, PartitionDirective directive) {
         Gpid gpid = replica.gpid();
         release(
@@ -63,7 +63,7 @@ final class DamagedReplicas {
                 }));
     }
 
-    /** Opens again what is out because its node failed, if its disk is in order again and nobody else has the data. The others learn. */
+    /** Reopens failed replicas that hold the only copy once their disk is healthy, and takes diverged learners out of service. */
     void mend() {
         for (Replica replica : table.open()) {
             PartitionDirective told = replica.told();
@@ -93,13 +93,14 @@ final class DamagedReplicas {
         return self.equals(wanted.primary()) && wanted.secondaries().isEmpty();
     }
 
-    /** @param goesOn what the replica was told last is what counts, until something else comes */
+    /** Closes the replica. With {@code goesOn}, its last directive applies after reopening, unless a newer one arrives. */
     private void release(Replica replica, @Nullable PartitionDirective newest, boolean goesOn, Runnable then) {
         table.begin(replica.gpid(), replica.path(), newest);
         replica.loop().execute(() -> {
             replica.close();
             if (goesOn) {
-                // It may have been told of another one after that; what came here since is newer still.
+                // The replica may have accepted a later directive meanwhile. One that reached the table since is newer
+                // still.
                 PartitionDirective last = replica.told();
                 control.execute(() -> table.keepIfNothingCame(replica.gpid(), last));
             }

@@ -16,18 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts directories of replicas out of the way: renamed at once, deleted after a delay. The name says when it was renamed, so
- * that the delay continues after a restart. Only the {@link AgreedClock} counts: a directory whose name has no time, or one
- * in the future, is renamed again once the clocks agree.
+ * Disposes of replica directories: renames them at once and deletes them after a delay. The new name includes the time, so that the delay
+ * continues after a restart. Only the {@link AgreedClock} counts: a directory whose name has no time, or one in the future, is renamed
+ * again once the clocks agree.
  */
 final class Garbage {
     private static final Logger LOG = LoggerFactory.getLogger(Garbage.class);
 
-    /** What could not be deleted is tried again after this time. */
+    /** Delay before retrying a failed deletion. */
     private static final long RETRY_MS = 10_000;
 
     private static final long LOOK_MS = 1_000;
-    /** Marks a time in a name that no second clock has confirmed. It only keeps names apart. */
+    /** Marks a timestamp that no second clock has confirmed, and that only serves to make the name unique. */
     private static final String UNDATED = "undated-";
 
     private static final Pattern STAMP = Pattern.compile("\\d{1,18}");
@@ -39,11 +39,11 @@ final class Garbage {
     private final long givenUpDelayMs;
     private final long damagedDelayMs;
 
-    /** Why a directory is out of the way. */
+    /** Why a directory was moved aside. */
     enum Kind {
-        /** The leader said so. */
+        /** The leader removed the replica. */
         GIVEN_UP(".gar"),
-        /** It is damaged, and another took its place. */
+        /** The replica is damaged and was replaced. */
         DAMAGED(".err");
 
         private final String suffix;
@@ -53,7 +53,7 @@ final class Garbage {
         }
     }
 
-    /** @param maintenance gives who runs what waits for the disk of a path */
+    /** Creates the collector; {@code maintenance} returns the executor for blocking I/O on a path's disk. */
     Garbage(
             FileSystem files,
             AgreedClock clock,
@@ -69,7 +69,7 @@ final class Garbage {
         this.damagedDelayMs = damagedDelayMs;
     }
 
-    /** Renames a replica's directory, which nobody uses any more. Blocks. */
+    /** Renames the directory of a closed replica and schedules its deletion. Blocks. */
     void moveAside(Path replica, Kind kind) throws IOException {
         String stamp = (clock.agreedMs().isPresent() ? "" : UNDATED) + control.wallMs();
         Path aside = rename(replica, replica.getFileName() + "." + stamp + kind.suffix);
@@ -77,7 +77,7 @@ final class Garbage {
         lookLater(aside, kind, 0);
     }
 
-    /** True if that is one that was put out of the way; it is deleted when its time has come. */
+    /** Returns true, and schedules the deletion, if the path is a directory that was moved aside. */
     boolean isGarbage(Path path) {
         for (Kind kind : Kind.values()) {
             if (String.valueOf(path.getFileName()).endsWith(kind.suffix)) {

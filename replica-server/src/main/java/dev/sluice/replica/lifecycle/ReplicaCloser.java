@@ -7,10 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits until nothing uses a closed replica any more: its loads, its log and engine, and those who read there. */
+/** Waits until a closed replica is no longer used by its loads, log, engine or readers. */
 final class ReplicaCloser {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCloser.class);
-    /** Work of a load ends soon after it is told to; a store that hangs may keep it. */
+    /** Load work normally stops promptly, but may hang in a block store. */
     private static final long WORK_END_MS_MAX = 10_000;
 
     private final ReplicaServices services;
@@ -21,7 +21,7 @@ final class ReplicaCloser {
         this.control = control;
     }
 
-    /** Then another engine can be opened in the same place. Runs what comes next where it may wait for that disk. */
+    /** Releases the replica, so that its engine directory can be reopened, and runs {@code then} on the disk's maintenance pool. */
     void release(Replica closed, boolean flush, Runnable then) {
         afterItsWork(closed, () -> {
             var unused = closed.release(flush)
@@ -44,13 +44,12 @@ final class ReplicaCloser {
         }
     }
 
-    /** Runs it once nothing works for the replica's loads: what still wrote there would make its directory anew. */
+    /** Runs the action once the replica's load work has stopped, because a late write would recreate the directory. */
     private void afterItsWork(Replica closed, Runnable action) {
         CompletableFuture<Boolean> inTime = new CompletableFuture<>();
         var unused = closed.hooks().ended().whenComplete((nothing, failure) -> inTime.complete(true));
         EventLoop.Timer timer = control.schedule(WORK_END_MS_MAX, () -> inTime.complete(false));
-        // On the loop: a thread that the pool starts has the priority of whoever hands over the task, and that of loads
-        // is low.
+        // Submit from the loop: a new pool thread inherits the submitter's priority, which is low for load threads.
         var unusedToo = inTime.thenAcceptAsync(
                 isInTime -> {
                     timer.cancel();

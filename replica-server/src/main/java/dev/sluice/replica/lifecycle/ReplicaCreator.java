@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes replicas that the leader wants here, empty ones, also in the place of damaged ones. Belongs to the control loop. */
+/** Creates the empty replicas that the leader assigns to this node, also to replace damaged ones. Confined to the control loop. */
 final class ReplicaCreator {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCreator.class);
-    /** Of the configuration that a partition begins with: nobody has data yet. */
+    /** The ballot of a partition's initial configuration, in which no replica has data yet. */
     private static final long FIRST_BALLOT = 1;
 
     private final ReplicaServices services;
@@ -36,16 +36,16 @@ final class ReplicaCreator {
     private final Supplier<String> clusterId;
     private final Consumer<ReplicaReport> onReport;
     /**
-     * What was said of primaries that could not be made. On that word the leader lets a secondary take over at any time, without waiting
-     * for a lease: so it holds for the whole ballot. Once the cause is gone, the primary asks for a new ballot.
+     * The failure reports for primaries that could not be created. On such a report the leader may promote a secondary at any time without
+     * waiting for a lease, so the refusal stands for the whole ballot. Once the cause is gone, the primary requests a new ballot.
      */
     private final Map<Gpid, ReplicaReport> refusedPrimaries = new HashMap<>();
 
     private boolean mayLackReplicas;
-    /** Directories into which no replica is to be written, and why. */
+    /** Directories in which no replica may be created, with the reason. */
     private Map<Path, String> leftAlone = Map.of();
 
-    /** @param mayLackReplicas see {@link Replicas} */
+    /** For {@code mayLackReplicas}, see {@link Replicas}. */
     ReplicaCreator(
             ReplicaServices services,
             EventLoop control,
@@ -65,18 +65,18 @@ final class ReplicaCreator {
         this.mayLackReplicas = mayLackReplicas;
     }
 
-    /** What lies on the disks and is not open may keep new ones from being made. */
+    /** Records the unreadable and foreign directories found at startup, which may prevent creating replicas. */
     void onFound(ReplicaDiscovery found) {
         mayLackReplicas |= found.isAnyUnreadable();
         leftAlone = found.leftAlone();
     }
 
-    /** The leader gives the replica up under that ballot, so a refusal of an older one is no longer needed. */
+    /** Called when the leader removes the replica. Forgets a refusal under an older ballot. */
     void onGivenUp(Gpid gpid, long ballot) {
         refusedPrimaries.computeIfPresent(gpid, (any, said) -> ballot > said.getBallot() ? null : said);
     }
 
-    /** @param learns it gets its data from the others */
+    /** Creates the replica, or reports why not. {@code learns} is true if it gets its data from another replica. */
     void make(Gpid gpid, PartitionDirective directive, boolean learns) {
         ReplicaReport said = refusedPrimaries.get(gpid);
         if (said != null && directive.getBallot() <= said.getBallot()) {
@@ -142,7 +142,7 @@ final class ReplicaCreator {
         if (damage != null && !(learns && damage.mayBeReplaced())) {
             return damage.message();
         }
-        // An empty one in its place would be taken for all that there is.
+        // The data may be in a missing directory, and an empty member would be mistaken for a complete copy.
         return mayLackReplicas && !learns && directive.getBallot() > FIRST_BALLOT
                 ? "not on this node, which lacks a data directory or cannot read all that is in it"
                 : null;
@@ -164,7 +164,7 @@ final class ReplicaCreator {
                         directory -> table.count(directory, each -> true));
     }
 
-    /** Puts the damaged one aside, or deletes what is left of an earlier try to make another in its place. */
+    /** Moves the damaged replica aside, or deletes the leftovers of an earlier attempt to replace it. */
     private void makeRoom(DamagedReplica damage, Path path) throws IOException {
         if (damage.isAside() || isGone(damage.path())) {
             damage.noteAside();
@@ -175,13 +175,13 @@ final class ReplicaCreator {
         }
     }
 
-    /** Throws if the disk does not say so: then it may be there. */
+    /** Lists the parent, so that a disk error throws instead of looking like a missing directory. */
     private boolean isGone(Path path) throws IOException {
         Path parent = Objects.requireNonNull(path.getParent(), "a replica lies in a data directory");
         return !services.files().list(parent).contains(String.valueOf(path.getFileName()));
     }
 
-    /** The next start would take it for a replica, and it may be made on another disk now. */
+    /** Deletes a partially created replica. The next start would open it, although it may have been recreated on another disk. */
     private void deleteHalfMade(Path path) {
         try {
             services.files().deleteTree(path);

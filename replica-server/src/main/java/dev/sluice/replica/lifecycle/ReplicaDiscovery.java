@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks for replicas in the data directories of a node. What is not its cluster's or cannot be told is left alone. */
+/** Finds the replicas in a node's data directories. Directories that are unidentifiable or from another cluster are left untouched. */
 final class ReplicaDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDiscovery.class);
 
@@ -22,13 +22,13 @@ final class ReplicaDiscovery {
     private final String clusterId;
     private final Garbage garbage;
     private final Map<Gpid, Found> found = new TreeMap<>();
-    /** By path, why. */
+    /** The reason for each directory that is left untouched. */
     private final Map<Path, String> leftAlone = new HashMap<>();
 
     private final Map<Gpid, DamagedReplica> unidentified = new TreeMap<>();
     private boolean anyUnreadable;
 
-    /** A replica's directory, and what it says of itself. */
+    /** A replica's directory and its stored identity. */
     record Found(ReplicaDirectory directory, ReplicaDirectory.Identity identity) {}
 
     ReplicaDiscovery(FileSystem files, String clusterId, Garbage garbage) {
@@ -37,7 +37,7 @@ final class ReplicaDiscovery {
         this.garbage = garbage;
     }
 
-    /** Looks through the directories. Blocks. */
+    /** Scans the data directories. Blocks. */
     void lookIn(List<Path> dataDirectories) {
         for (Path data : dataDirectories) {
             try {
@@ -67,7 +67,7 @@ final class ReplicaDiscovery {
         return unidentified;
     }
 
-    /** Directories of replicas into which nothing is to be written, and why. */
+    /** Replica directories that must not be written to, with the reason. */
     Map<Path, String> leftAlone() {
         return leftAlone;
     }

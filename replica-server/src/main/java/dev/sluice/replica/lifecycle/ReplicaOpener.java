@@ -10,14 +10,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Opens replicas where they lie, each on one of the node's event loops. */
+/** Opens replicas and assigns each to one of the node's event loops. */
 final class ReplicaOpener {
     private final ReplicaServices services;
     private final EventLoop control;
     private final List<? extends EventLoop> loops;
     private final Replicas.Listener listener;
 
-    /** @param listener hears their reports, on the control loop */
+    /** Creates the opener; {@code listener} receives the replicas' reports on the control loop. */
     ReplicaOpener(
             ReplicaServices services, EventLoop control, List<? extends EventLoop> loops, Replicas.Listener listener) {
         this.services = services;
@@ -26,7 +26,7 @@ final class ReplicaOpener {
         this.listener = listener;
     }
 
-    /** Opens one, and hands it over on the control loop. Blocks. */
+    /** Opens a replica and passes it to {@code then} on the control loop. Blocks. */
     void open(Gpid gpid, ReplicaDirectory directory, ReplicaDirectory.Identity identity, Consumer<Replica> then)
             throws IOException {
         OpenedReplica opened = OpenedReplica.open(services, directory, gpid);

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives replicas up when the leader says so: closes them, and puts them aside on their disk. Belongs to the control loop. */
+/** Removes replicas on the leader's order: closes them and moves their directories aside. Confined to the control loop. */
 final class ReplicaRemover {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRemover.class);
 
@@ -43,18 +43,18 @@ final class ReplicaRemover {
         Gpid gpid = replica.gpid();
         table.begin(gpid, null, null);
         replica.loop().execute(() -> {
-            // What it says of itself on the disk counts too: it may have heard of nothing yet since the start.
+            // This includes the persisted ballot, because the replica may have had no directive since the restart.
             if (isOld(gpid, directive, replica.reporter().ballot())) {
                 control.execute(() -> table.settle(gpid));
                 return;
             }
             replica.close();
-            // A publish that is applied is durable then, and needs its staged files no more.
+            // Flush, so that an applied publish is durable and no longer needs its staged files.
             closer.release(replica, true, () -> removeFromDisk(gpid, replica.path(), directive));
         });
     }
 
-    /** Gives up one that is not open. Also if there is nothing: the leader wants to hear that it is gone. */
+    /** Removes a replica that is not open. The removal is reported even if the replica does not exist. */
     void giveUpClosed(Gpid gpid, PartitionDirective directive) {
         DamagedReplica damage = table.findDamaged(gpid);
         ReplicaDirectory.Identity identity = damage == null ? null : damage.identity();
@@ -78,7 +78,7 @@ final class ReplicaRemover {
         return isOld;
     }
 
-    /** What a load has staged goes at once; the rest stays for a while, as a last copy. Blocks. */
+    /** Deletes staged load files immediately, and keeps the rest for a while as a last-resort copy. Blocks. */
     private void removeFromDisk(Gpid gpid, Path path, PartitionDirective directive) {
         try {
             services.files().deleteTree(new ReplicaDirectory(services.files(), path).load());

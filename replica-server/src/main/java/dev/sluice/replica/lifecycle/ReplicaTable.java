@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replicas a node has: those that are open, those that are damaged, and those that change between the two, come or go. The
- * open ones may be looked up from any thread; all else belongs to the node's control loop.
+ * The registry of a node's replicas: open, damaged, and in transition. Open replicas may be looked up from any thread; everything else is
+ * confined to the control loop.
  */
 final class ReplicaTable {
     private final Consumer<PartitionDirective> obey;
@@ -25,12 +25,12 @@ final class ReplicaTable {
     private final Map<Gpid, DamagedReplica> damaged = new TreeMap<>();
     private final Map<Gpid, Change> changes = new TreeMap<>();
 
-    /** A replica that is being made, given up or opened again, and the newest that was said of it meanwhile. */
+    /** A replica that is being created, removed or reopened, with its newest deferred directive. */
     private static final class Change {
         private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
         private final @Nullable Path path;
         private @Nullable PartitionDirective newest;
-        /** Something came since this began. */
+        /** A directive has arrived since the transition began. */
         private boolean heardMore;
 
         private Change(@Nullable Path path, @Nullable PartitionDirective newest) {
@@ -44,12 +44,12 @@ final class ReplicaTable {
         }
     }
 
-    /** @param obey gets the newest directive for a replica that has changed, if one is waiting */
+    /** Creates the table; {@code obey} receives a replica's deferred directive, if any, when its transition ends. */
     ReplicaTable(Consumer<PartitionDirective> obey) {
         this.obey = obey;
     }
 
-    /** What counts of two directives for a partition, of which the second came later. */
+    /** Returns the directive with the higher ballot, or the later one on a tie. */
     static PartitionDirective newer(@Nullable PartitionDirective before, PartitionDirective said) {
         return before == null || before.getBallot() <= said.getBallot() ? said : before;
     }
@@ -92,16 +92,16 @@ final class ReplicaTable {
     }
 
     /**
-     * A replica is being made, given up or opened again from here to {@link #end} or {@link #settle}.
+     * Starts a transition (creation, removal or reopening), which lasts until {@link #end} or {@link #settle}.
      *
-     * @param path where it will lie; null if it will not
-     * @param newest what it is to obey then
+     * @param path the replica's future directory; null if it needs none
+     * @param newest the directive to apply afterwards
      */
     void begin(Gpid gpid, @Nullable Path path, @Nullable PartitionDirective newest) {
         changes.put(gpid, new Change(path, newest));
     }
 
-    /** Keeps a directive for a replica that is changing; false if it is not. */
+    /** Defers a directive for a replica in transition. Returns false if the replica is not in transition. */
     boolean keep(PartitionDirective directive) {
         Change change = changes.get(Wire.gpid(directive.getGpid()));
         if (change != null) {
@@ -110,7 +110,7 @@ final class ReplicaTable {
         return change != null;
     }
 
-    /** What a replica that is changing was told last counts, unless something came here since. */
+    /** Defers the replica's last accepted directive, unless another has arrived since the transition began. */
     void keepIfNothingCame(Gpid gpid, @Nullable PartitionDirective toldLast) {
         Change change = changes.get(gpid);
         if (change != null && toldLast != null && !change.heardMore) {
@@ -118,7 +118,7 @@ final class ReplicaTable {
         }
     }
 
-    /** The replica is there, or is gone. Returns the newest that was said of it meanwhile. */
+    /** Ends the transition and returns the deferred directive, if any. */
     @Nullable
     PartitionDirective end(Gpid gpid) {
         Change change = changes.remove(gpid);
@@ -129,7 +129,7 @@ final class ReplicaTable {
         return change.newest;
     }
 
-    /** The replica is there, or is gone, and obeys the newest that was said of it meanwhile. */
+    /** Ends the transition and applies the deferred directive, if any. */
     void settle(Gpid gpid) {
         PartitionDirective newest = end(gpid);
         if (newest != null) {
@@ -137,13 +137,13 @@ final class ReplicaTable {
         }
     }
 
-    /** Done when all changes are over that are under way now. */
+    /** Completes when all current transitions have ended. */
     CompletableFuture<Void> whenSettled() {
         return CompletableFuture.allOf(
                 changes.values().stream().map(change -> change.over).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Replicas in a directory, also those on their way. */
+    /** Counts the matching replicas in a data directory, including those being created. */
     long count(DataDirectory directory, Predicate<Gpid> which) {
         long there = open.values().stream()
                 .filter(replica -> which.test(replica.gpid()) && replica.path().startsWith(directory.path()))

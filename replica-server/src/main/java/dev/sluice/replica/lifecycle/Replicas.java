@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of a node: finds them on disk, makes them as the leader says, and gives them up when it says so. Its own state
- * belongs to the node's control loop; a replica is handed over with {@link #find}, from any thread.
+ * Manages the replicas of a node: discovers them on disk, and creates and removes them as the leader directs. Its state is confined to the
+ * control loop, but {@link #find} is thread-safe.
  */
 public final class Replicas implements ReplicaLookup {
     private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
@@ -57,20 +57,22 @@ public final class Replicas implements ReplicaLookup {
     private final Semaphore openTurns = new Semaphore(OPEN_AT_ONCE);
     private boolean closed;
 
-    /** Hears of changes, on the control loop. */
+    /** Notified of changes, on the control loop. */
     public interface Listener {
         void onReport(ReplicaReport report);
 
         void onRemoved(Gpid gpid);
 
-        /** Every member of a partition that is led here has ended that epoch. */
+        /** Called when all members have ended the epoch in a partition whose primary is on this node. */
         void onEpoch(Gpid gpid, long epoch);
     }
 
     /**
-     * @param mayLackReplicas a data directory of this node is not there: a replica that is not found may lie in it
-     * @param givenUpDelayMs how long a replica that was given up stays on the disk
-     * @param damagedDelayMs how long a damaged one does, after another took its place
+     * Creates the manager.
+     *
+     * @param mayLackReplicas a data directory is missing, so a replica that is not found may still exist
+     * @param givenUpDelayMs how long a removed replica stays on disk
+     * @param damagedDelayMs how long a damaged replica stays on disk after it was replaced
      */
     public Replicas(
             ReplicaServices services,
@@ -122,14 +124,14 @@ public final class Replicas implements ReplicaLookup {
         return table.open();
     }
 
-    /** How many replicas lie in a data directory. */
+    /** Counts the open replicas in a data directory. */
     public int countIn(DataDirectory directory) {
         return (int) table.open().stream()
                 .filter(replica -> replica.path().startsWith(directory.path()))
                 .count();
     }
 
-    /** Opens what lies on the disks; done when all are open. Before anything else. */
+    /** Opens all replicas found on disk. Must complete before any other call. */
     public CompletableFuture<Void> openAll() {
         CompletableFuture<ReplicaDiscovery> looked = new CompletableFuture<>();
         List<Path> data =
@@ -163,7 +165,7 @@ public final class Replicas implements ReplicaLookup {
 
     private void openFound(ReplicaDiscovery.Found found, CompletableFuture<Void> done) {
         Gpid gpid = found.identity().gpid();
-        // What the log of a replica still holds is in memory meanwhile: few at once, however many disks there are.
+        // Log replay takes heap memory, so limit the concurrent opens regardless of the number of disks.
         openTurns.acquireUninterruptibly();
         try {
             opener.open(gpid, found.directory(), found.identity(), opened -> {
@@ -186,8 +188,8 @@ public final class Replicas implements ReplicaLookup {
     }
 
     /**
-     * What to say of the disk when registering: also the replicas that cannot be opened, so that an election can tell a damaged copy from
-     * none. A leader of an older format would prefer those to a member that is away, and does not hear of them.
+     * Lists the replicas for registration, including those that cannot be opened, so that an election can tell a damaged copy from a
+     * missing one. Under older formats these are omitted, because the leader would prefer them to an offline member.
      */
     public CompletableFuture<List<ReplicaOnDisk>> inventory() {
         if (services.format().getAsInt() < ELECTIONS_SINCE) {
@@ -208,7 +210,7 @@ public final class Replicas implements ReplicaLookup {
         return gather(replica -> replica.reporter().onDisk());
     }
 
-    /** All reports. */
+    /** Collects the reports of all open replicas. */
     public CompletableFuture<List<ReplicaReport>> reports() {
         return gather(replica -> replica.reporter().report());
     }
@@ -234,7 +236,7 @@ public final class Replicas implements ReplicaLookup {
                         .toList());
     }
 
-    /** What the leader wants of one partition; on the control loop. */
+    /** Handles the leader's directive for one partition. Control loop only. */
     public void onDirective(PartitionDirective directive) {
         if (closed || table.keep(directive)) {
             return;
@@ -272,7 +274,7 @@ public final class Replicas implements ReplicaLookup {
         return self.equals(wanted.primary()) || wanted.secondaries().contains(self);
     }
 
-    /** What the leader says of an app's epochs; on the control loop. */
+    /** Forwards the leader's epoch order to the app's replicas. Control loop only. */
     public void onEpochs(EpochOrder order) {
         for (Replica replica : all()) {
             if (replica.gpid().appId() == order.getAppId()) {
@@ -281,7 +283,7 @@ public final class Replicas implements ReplicaLookup {
         }
     }
 
-    /** The leader's listing is complete; on the control loop. */
+    /** Notifies the replicas that the leader's full list of directives omits. Control loop only. */
     public void onListed(Set<Gpid> named) {
         for (Replica replica : table.open()) {
             if (!named.contains(replica.gpid())) {
@@ -291,8 +293,8 @@ public final class Replicas implements ReplicaLookup {
     }
 
     /**
-     * Opens those again that are out because their node failed, where nobody else has the data and the disk is in order
-     * again. The others learn.
+     * Reopens replicas that failed because of a node problem, if they hold the only copy and their disk is healthy again. Other failed
+     * replicas recover by learning.
      */
     public void mend() {
         control.execute(() -> {
@@ -302,7 +304,7 @@ public final class Replicas implements ReplicaLookup {
         });
     }
 
-    /** Flushes and closes all. Blocks, but not for ever: what a disk that hangs has not taken is in the log. */
+    /** Flushes and closes all replicas. Blocks with a timeout; whatever a hung disk did not flush is still in the log. */
     public void close() {
         try {
             closeAll().get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
@@ -319,12 +321,12 @@ public final class Replicas implements ReplicaLookup {
         }
     }
 
-    /** Flushes and closes all; done when nothing is open any more. */
+    /** Flushes and closes all replicas asynchronously. */
     public CompletableFuture<Void> closeAll() {
         CompletableFuture<Boolean> noMore = new CompletableFuture<>();
         control.execute(() -> {
             closed = true;
-            // One that is just being made would keep its engine open.
+            // Wait for transitions: a replica that is still being created would keep its engine open.
             var unused = table.whenSettled().thenRun(() -> noMore.complete(true));
         });
         return noMore.thenCompose(nothing -> {

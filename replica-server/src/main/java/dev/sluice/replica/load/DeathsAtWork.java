@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many runs of this server in a row ended while loads worked in it. A server that dies of its work, for lack of memory, would
- * do so again and again: from the second time on fewer replicas download at once, until no load runs here any more.
+ * Counts consecutive crashes of this server during loads. A crash from lack of memory would otherwise repeat, so from the second crash on
+ * the download concurrency is lowered until no load runs here.
  *
- * <p>The number is in a file, one higher while loads work. It may get lost with the power; the next death counts then.
+ * <p>The count is stored in a file, incremented while load work runs. It is not fsynced, so a power loss may reset it.
  */
 final class DeathsAtWork {
     private static final Logger LOG = LoggerFactory.getLogger(DeathsAtWork.class);
@@ -40,7 +40,7 @@ final class DeathsAtWork {
         return deaths;
     }
 
-    /** How many replicas may download at once where so many are allowed. */
+    /** Returns the download limit, halved for each crash after the first. */
     synchronized int slots(int allowed) {
         return deaths < 2 || allowed == 0 ? allowed : Math.max(1, allowed >> Math.min(deaths - 1, Integer.SIZE - 1));
     }
@@ -57,7 +57,7 @@ final class DeathsAtWork {
         }
     }
 
-    /** All loads are through. */
+    /** Resets the count once no load is running. */
     synchronized void forget() {
         if (deaths > 0) {
             deaths = 0;

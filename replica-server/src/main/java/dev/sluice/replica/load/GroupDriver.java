@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The load of the group that a primary speaks for: asks {@link GroupLoad} what an event means, and performs it. Decides nothing
- * itself. Belongs to the replica's event loop.
+ * Drives a primary's coordination of a load across its group: passes events to {@link GroupLoad} and performs the resulting effects.
+ * Confined to the replica's event loop.
  */
 final class GroupDriver {
     private static final Logger LOG = LoggerFactory.getLogger(GroupDriver.class);
@@ -35,12 +35,14 @@ final class GroupDriver {
     private final Consumer<RelayPlace> onPlace;
     private GroupLoad group = GroupLoad.BEGIN;
     private boolean closed;
-    /** Above those of an earlier run under the same ballot, which members may remember. */
+    /** Starts above the sequence numbers of an earlier process under the same ballot, which members may remember. */
     private long sequence;
 
     /**
-     * @param isRelayed whether the members are to read from each other
-     * @param onPlace hears where this replica itself is to read
+     * Creates the driver.
+     *
+     * @param isRelayed whether members download from each other
+     * @param onPlace receives this replica's own download source
      */
     GroupDriver(LoadHost host, BooleanSupplier isRelayed, Consumer<RelayPlace> onPlace) {
         this.host = host;
@@ -100,7 +102,7 @@ final class GroupDriver {
                 host.loop().nowMs());
     }
 
-    /** Once it is closed, the replica cannot be asked how far it is. */
+    /** Ignores events after closing, when the replica can no longer be queried. */
     private void take(Function<GroupView, GroupStep> event) {
         if (!closed) {
             GroupStep step = event.apply(view());

@@ -6,7 +6,7 @@ import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.common.metrics.Metrics;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the loads of a node count, from the start of its process on. Safe for use by several threads. */
+/** The bulk load counters of a node since its process started. Thread-safe. */
 final class LoadCounts {
     private final LongAdder filesFetched = new LongAdder();
     private final LongAdder filesFailed = new LongAdder();
@@ -15,14 +15,14 @@ final class LoadCounts {
     private final LongAdder succeeded = new LongAdder();
     private final LongAdder failed = new LongAdder();
 
-    /** A replica has all files. */
+    /** Counts a completed download. */
     void fetched(DownloadProgress end) {
         filesFetched.add(end.filesDone());
         bytesFetched.add(end.bytesFetched());
         bytesRelayed.add(end.bytesRelayed());
     }
 
-    /** A replica gave up at a file. */
+    /** Counts a download that failed on a file. */
     void fetchFailed(DownloadProgress end) {
         filesFetched.add(end.filesDone());
         filesFailed.increment();
@@ -30,7 +30,7 @@ final class LoadCounts {
         bytesRelayed.add(end.bytesRelayed());
     }
 
-    /** The load of a replica is in another state. */
+    /** Counts a state change of a replica's load. */
     void reached(MemberState state) {
         if (state instanceof AtRest.Published) {
             succeeded.increment();
@@ -50,7 +50,7 @@ final class LoadCounts {
                 bytesRelayed::sum);
         metrics.counter("bulk_load_successful_count", "Loads that a replica published.", succeeded::sum);
         metrics.counter("bulk_load_failed_count", "Loads that failed on a replica.", failed::sum);
-        // A write waits at most for the links of an ingest; none is ever rejected because of a load.
+        // Always 0: a write may wait briefly for an ingest, but is never rejected because of a load.
         metrics.counter("bulk_load_ingestion_rejected_write_requests", "Writes rejected because of a load.", () -> 0);
     }
 }

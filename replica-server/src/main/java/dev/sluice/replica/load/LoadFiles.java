@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a replica has of loads on its disk. Belongs to the replica's event loop; only the deletion itself runs beside it. */
+/** Manages the staged load files of a replica. Confined to the replica's event loop; only deletions run in the background. */
 final class LoadFiles {
     private static final Logger LOG = LoggerFactory.getLogger(LoadFiles.class);
 
@@ -35,7 +35,7 @@ final class LoadFiles {
         return disk;
     }
 
-    /** Looks for what an earlier run left. */
+    /** Recovers the state of the load from the files on disk. */
     MemberState find() {
         MemberState found = MemberState.idle();
         try {
@@ -61,7 +61,7 @@ final class LoadFiles {
         return found;
     }
 
-    /** All of a load is verified. */
+    /** Called when all files of a load are verified. */
     void onStaged(StagedSet set) {
         staged = set;
     }
@@ -71,7 +71,7 @@ final class LoadFiles {
         return set != null && set.manifest().digest().equals(manifestDigest);
     }
 
-    /** What the engine takes for that publish. */
+    /** Returns the files that the engine ingests for the publish. */
     List<Path> of(Publish publish) {
         StagedSet set = staged;
         if (set == null) {
@@ -80,14 +80,14 @@ final class LoadFiles {
         return set.files();
     }
 
-    /** @param ended gets null once nothing is left of the loads up to that one, otherwise what went wrong; on any thread */
+    /** Deletes all loads up to the given one. {@code ended} gets null or the failure, on any thread. */
     void delete(long upToLoadId, Consumer<@Nullable Throwable> ended) {
         staged = null;
         node.desk().withdraw(host.gpid(), upToLoadId);
         try {
             node.executeDelete(() -> deleteNow(upToLoadId, ended));
         } catch (Error e) {
-            // Say there is no memory for the thread.
+            // For example, there is no memory for a new thread.
             ended.accept(e);
         }
     }
@@ -101,7 +101,7 @@ final class LoadFiles {
             ended.accept(e);
             return;
         }
-        // A replica has one load at a time, and begins another only once it has heard of this.
+        // Release all reservations: a replica starts its next load only after this deletion has been reported.
         node.ledger(host.loadDirectory()).releaseBelow(host.loadDirectory());
         ended.accept(null);
     }

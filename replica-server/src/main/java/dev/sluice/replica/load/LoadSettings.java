@@ -13,7 +13,7 @@ public final class LoadSettings {
     private static final String TRANSFER_EACH = "each";
     private static final String TRANSFER_RELAY = "relay";
 
-    /** Slots of the node. */
+    /** The number of download slots of the node. */
     public static final Option<Integer> DOWNLOADING_COUNT_MAX = Options.integer(
                     "replication", "max_concurrent_bulk_load_downloading_count")
             .defaultValue(5)
@@ -30,7 +30,7 @@ public final class LoadSettings {
                     written to such a file later is written to the data of the replicas. Where no link can be made, \
                     or the file has another name already, it is copied.""");
 
-    /** Whether the members of a group read from each other. */
+    /** Whether members download from each other. */
     public static final Option<String> TRANSFER = Options.choice(
                     "replication", "bulk_load_transfer", TRANSFER_EACH, TRANSFER_RELAY)
             .defaultValue(TRANSFER_EACH)
@@ -40,7 +40,7 @@ public final class LoadSettings {
                     the store is read once; where that breaks off, the store is read. The primary decides for its partition.""")
             .mutable();
 
-    /** From how many files on a partition's files are rewritten as fewer. */
+    /** The number of files above which a partition's files are merged into fewer. */
     public static final Option<Integer> REPACK_ABOVE_FILES = Options.integer(
                     "replication", "bulk_load_repack_above_files")
             .defaultValue(128)
@@ -52,14 +52,14 @@ public final class LoadSettings {
                     where they are not free the files are taken as they are.""")
             .mutable();
 
-    /** Whose sets are loaded. */
+    /** The key with which file sets must be signed. */
     public static final Option<String> PUBLIC_KEY = Options.string("replication", "bulk_load_public_key")
             .defaultValue("")
             .doc("""
                     Only sets that are signed with the private key to this Ed25519 public key are loaded (sluice fileset \
                     build --sign-key). The base64 lines of the PEM file as one word; empty: no signature is asked for.""");
 
-    /** All of them. */
+    /** All load options. */
     public static final List<Option<?>> ALL =
             List.of(DOWNLOADING_COUNT_MAX, LINK_LOCAL_FILES, TRANSFER, REPACK_ABOVE_FILES, PUBLIC_KEY);
 
@@ -68,7 +68,7 @@ public final class LoadSettings {
 
     private LoadSettings() {}
 
-    /** Throws {@link IllegalArgumentException} with the option's name if it is no key. */
+    /** Returns the configured key. Throws an {@link IllegalArgumentException} that names the option if it is invalid. */
     static Optional<PublicKey> publicKey(Config config) {
         String text = config.get(PUBLIC_KEY);
         try {

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The loads of one replica: hears the replica and the leader, asks {@link MemberLoad} what that means, and performs it. Decides
- * nothing itself. Belongs to the replica's event loop.
+ * Drives the loads of one replica: passes events from the replica and the leader to {@link MemberLoad} and performs the resulting effects.
+ * Confined to the replica's event loop.
  */
 final class MemberDriver implements LoadHooks {
     private static final Logger LOG = LoggerFactory.getLogger(MemberDriver.class);
@@ -51,7 +51,7 @@ final class MemberDriver implements LoadHooks {
     private @Nullable Work work;
     private Ballot ballot = Ballot.NONE;
     private long groupSequence;
-    /** Where this replica reads the files of the load. */
+    /** The source from which this replica downloads the load's files. */
     private volatile RelayPlace place = RelayPlace.STORE;
 
     private boolean closed;
@@ -67,7 +67,7 @@ final class MemberDriver implements LoadHooks {
         measure();
     }
 
-    // ---- What the replica asks
+    // ---- Queries from the replica
 
     @Override
     public boolean isStaged(Publish publish) {
@@ -97,7 +97,7 @@ final class MemberDriver implements LoadHooks {
         return host.view().isPrimary() ? group.report() : teller.reportAlone();
     }
 
-    // ---- What the replica tells
+    // ---- Events from the replica
 
     @Override
     public void onViewChanged() {
@@ -127,7 +127,7 @@ final class MemberDriver implements LoadHooks {
 
     @Override
     public void onDirective(@Nullable LoadDirective directive) {
-        // First: what is prepared here is waited for before the publish is proposed.
+        // The member goes first, so that the group waits for its preparation before proposing the publish.
         LoadOrder order = LoadWire.order(directive);
         order(order);
         group.onOrder(order);
@@ -144,7 +144,7 @@ final class MemberDriver implements LoadHooks {
 
     @Override
     public GroupLoadReply onGroupLoad(GroupOrder said) {
-        // What an older ballot says does not come here; within one ballot the newest wins.
+        // Older ballots are already filtered out. Within a ballot, the highest sequence number wins.
         if (said.sequence() >= groupSequence) {
             place = said.place();
             groupSequence = said.sequence();
@@ -178,7 +178,7 @@ final class MemberDriver implements LoadHooks {
             running.stop();
         }
         slot.releaseAfter(ended());
-        // Not before: what has just begun may be about to reserve.
+        // Only after the work has ended, because work that has just started may still reserve space.
         var unused = ended().whenComplete(
                         (nothing, failure) -> node.ledger(host.loadDirectory()).releaseBelow(host.loadDirectory()));
     }
@@ -189,7 +189,7 @@ final class MemberDriver implements LoadHooks {
         return running == null ? CompletableFuture.completedFuture(null) : running.ended();
     }
 
-    // ---- What follows
+    // ---- Transitions and effects
 
     private void take(Outcome outcome, String why) {
         if (closed) {
@@ -211,14 +211,14 @@ final class MemberDriver implements LoadHooks {
         }
     }
 
-    /** For the meters, whenever something changed that they tell. */
+    /** Updates the load metrics after a state change. */
     private void measure() {
         if (!closed) {
             node.stands(this, load);
         }
     }
 
-    /** The others can do without this member: its place is for a node that can load. It comes back as a learner, and tries on. */
+    /** Fails this replica if its node blocks the load, so that another node can replace it. It may return as a learner and retry. */
     private void giveWay() {
         load.findFaultOfNode().ifPresent(host::failReplica);
     }
@@ -253,7 +253,7 @@ final class MemberDriver implements LoadHooks {
             host.flushSoon(flush.decree());
         } else if (effect instanceof Effect.SetTimer set) {
             host.loop().schedule(set.afterMs(), () -> {
-                // The replica may be gone by then, and cannot be asked how far it is.
+                // The replica may be closed by now, and can then no longer be queried.
                 if (!closed) {
                     take(load.onTimer(set.timer(), host), "time has passed");
                 }

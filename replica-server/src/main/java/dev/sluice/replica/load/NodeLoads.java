@@ -33,7 +33,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the loads of all replicas of a node share: stores, slots, rate, and a few threads. */
+/** The resources shared by all loads on a node: block stores, download slots, throttle and threads. */
 public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLoads.class);
     private static final int WORKERS = 4;
@@ -47,9 +47,9 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private final Executor workers;
     /** Read manifests from stores. The slots bound their number, so a store that hangs occupies none of the workers. */
     private final Executor fetchers;
-    /** Apart from the workers: a store that hangs keeps nobody from giving up what it holds. */
+    /** Separate from the workers, so that a hung store cannot block the release of disk space. */
     private final Executor deleter;
-    /** To be ended with this: those that it started itself. */
+    /** The executors that this object created and must shut down. */
     private final List<ExecutorService> own;
 
     private final AtomicLong changes = new AtomicLong();
@@ -58,13 +58,13 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private final RelayDesk desk = new RelayDesk();
 
     /**
-     * What a node is for its loads.
+     * The environment in which a node's loads run.
      *
-     * @param disks the ledger of the disk that a path is on
-     * @param stores closed by whoever opened them
-     * @param repacker for partitions of too many files
-     * @param faults has the points of {@link #faultPoints}
-     * @param atWork a file for what a run that dies at work leaves to the next; its directory exists
+     * @param disks returns the space ledger for a path's disk
+     * @param stores closed by the caller
+     * @param repacker merges the files of partitions that have too many
+     * @param faults must contain the points of {@link #faultPoints}
+     * @param atWork the file that counts crashes during loads; its directory must exist
      */
     public record World(
             FileSystem files,
@@ -77,7 +77,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
             FaultPoints faults,
             Path atWork) {}
 
-    /** Loads within the limits of the configuration. */
+    /** Creates an instance with its own threads and the configured limits. */
     public NodeLoads(World world) {
         this(
                 world,
@@ -103,10 +103,10 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     }
 
     /**
-     * The same on given threads.
+     * Creates an instance that uses the given executors.
      *
-     * @param options limits of single downloads
-     * @param workers run downloads, each from beginning to end, and verification
+     * @param options limits of individual downloads
+     * @param workers run entire downloads, and verification
      * @param deleter runs deletions
      * @param readers run reads from the stores
      */
@@ -145,7 +145,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         world.config.onChange(LoadSettings.DOWNLOADING_COUNT_MAX, allowed -> slots.setLimit(deaths.slots(allowed)));
     }
 
-    /** The points before and after what a load makes durable, at which the process may be made to halt. */
+    /** The fault injection points before and after the durable steps of a load. */
     public static List<String> faultPoints() {
         return List.of(Repacking.REPACKED, Work.BEFORE_STAGED, Work.STAGED, LoadFiles.BEFORE_DELETE, LoadFiles.DELETED);
     }
@@ -159,7 +159,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
                 arguments -> "in use " + slots.inUse() + " of " + slots.limit() + ", waiting " + slots.waiting());
     }
 
-    /** Adds the meters of loads. */
+    /** Registers the load metrics. */
     public void registerMeters(Metrics metrics) {
         metrics.gauge("bulk_load_downloading_count", "Replicas that download now.", slots::inUse);
         metrics.gauge("bulk_load_downloading_count_max", "Replicas that may download at once.", slots::limit);
@@ -175,22 +175,20 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         counts.register(metrics);
     }
 
-    /** Where other members read what replicas of this node have. */
+    /** Serves this node's staged files to other members. */
     public RelayDesk desk() {
         return desk;
     }
 
-    /** True if the members of groups whose primary is here are to read from each other. */
+    /** True if members should download from each other in the groups whose primary is on this node. */
     boolean isRelayed() {
         return LoadSettings.isRelayed(world.config);
     }
 
-    /** What loads of this node count. */
     LoadCounts counts() {
         return counts;
     }
 
-    /** The node's budget of bytes. */
     NodeThrottle throttle() {
         return world.throttle;
     }
@@ -208,7 +206,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return world.files;
     }
 
-    /** What of the disk of a path is promised. */
+    /** Returns the space reservations for the path's disk. */
     DiskLedger ledger(Path path) {
         return world.disks.apply(path);
     }
@@ -233,7 +231,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return downloader;
     }
 
-    /** Of whoever signs the sets that are loaded; empty if no signature is asked for. */
+    /** The key with which file sets must be signed; empty if no signature is required. */
     Optional<PublicKey> publicKey() {
         return publicKey;
     }
@@ -242,7 +240,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return world.repacker;
     }
 
-    /** More files of a partition than this are repacked. */
+    /** A partition with more files than this is repacked. */
     int repackAboveFiles() {
         return world.config.get(LoadSettings.REPACK_ABOVE_FILES);
     }
@@ -251,12 +249,12 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return verifier;
     }
 
-    /** Numbers what replicas report; of the node, so that a replica made anew does not begin below what it said before. */
+    /** Returns the next report sequence number. It is node-wide, so that it does not go back when a replica is recreated. */
     long nextChange() {
         return changes.incrementAndGet();
     }
 
-    /** Runs it on one of the node's threads for loads. */
+    /** Runs the task on a load worker thread. */
     void execute(Runnable work) {
         executeOn(workers, work);
     }
@@ -266,17 +264,17 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         executeOn(fetchers, work);
     }
 
-    /** Somebody begins to fetch or to verify. */
+    /** Called when a download or verification starts. */
     void workBegins() {
         deaths.begin();
     }
 
-    /** After {@link #workBegins}, however it ended. */
+    /** Called once for each {@link #workBegins}, regardless of the outcome. */
     void workEnded() {
         deaths.end();
     }
 
-    /** The load of a replica stands like this. */
+    /** Records the state of a replica's load, and restores the download limit when the last load ends. */
     void stands(MemberDriver replica, MemberLoad load) {
         if (running.stands(replica, load)) {
             deaths.forget();
@@ -284,12 +282,12 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         }
     }
 
-    /** A replica is gone. */
+    /** Called when a replica closes. */
     void forget(MemberDriver replica) {
         running.forget(replica);
     }
 
-    /** Deletes files on a thread that nothing else runs on. */
+    /** Runs the task on the dedicated deletion thread. */
     void executeDelete(Runnable delete) {
         executeOn(deleter, delete);
     }
@@ -302,7 +300,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         }
     }
 
-    /** Stops downloads; what is verified stays. */
+    /** Stops downloads. Verified files are kept. */
     @Override
     public void close() {
         downloader.close();

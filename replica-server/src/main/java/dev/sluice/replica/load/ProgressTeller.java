@@ -16,13 +16,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells how a replica stands in its load: the primary, or the meta leader while the replica is in no group. Belongs to the
- * replica's event loop.
+ * Reports a replica's load progress to its primary, or to the meta leader while the replica is not in a group. Confined to the replica's
+ * event loop.
  */
 final class ProgressTeller {
-    /** Progress of bytes is told at most this often; another phase at once. */
+    /** Minimum interval between reports of download progress. Phase changes are reported immediately. */
     private static final long PROGRESS_INTERVAL_MS = 50;
-    /** What was not answered is told again after this time. */
+    /** Delay before resending a report that was not acknowledged. */
     private static final long RETRY_MS = 300;
 
     private final LoadHost host;
@@ -34,15 +34,17 @@ final class ProgressTeller {
     private @Nullable DownloadProgress progress;
     private MemberReport report;
     private long sequence;
-    /** The load that the leader spoke of to this replica while it was in no group; 0 for none. */
+    /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
     private long aloneLoadId;
 
     private boolean planned;
     private boolean closed;
 
     /**
-     * @param waitBefore how many wait for a download slot before this replica
-     * @param giveWay called when the group can do without this replica, should its node keep it from the load
+     * Creates the reporter.
+     *
+     * @param waitBefore the number of replicas ahead of this one in the queue for a download slot
+     * @param giveWay called when this replica's node blocks the load and the group can do without it
      */
     ProgressTeller(
             LoadHost host,
@@ -61,12 +63,12 @@ final class ProgressTeller {
         this.report = current();
     }
 
-    /** How it stood when that was told last. */
+    /** The most recent report. */
     MemberReport report() {
         return report;
     }
 
-    /** For the meta leader, should it have spoken to this replica alone. */
+    /** The report for the meta leader, if it has sent a load directive to this replica outside a group; otherwise null. */
     @Nullable
     PartitionLoadReport reportAlone() {
         if (host.isInGroup() || aloneLoadId == 0) {
@@ -75,17 +77,17 @@ final class ProgressTeller {
         return LoadWire.report(aloneLoadId, Map.of(host.self(), report));
     }
 
-    /** The leader spoke of that load to this replica alone. */
+    /** Called when the leader sends a load directive to this replica outside a group. */
     void onAlone(long loadId) {
         aloneLoadId = loadId;
     }
 
-    /** The replica is in a group. */
+    /** Called when the replica is in a group. */
     void onGroup() {
         aloneLoadId = 0;
     }
 
-    /** The download has got on; null if there is none any more. */
+    /** Records the download progress; null if there is no download any more. */
     void onProgress(@Nullable DownloadProgress now) {
         progress = now;
         if (now != null) {
@@ -97,7 +99,7 @@ final class ProgressTeller {
         closed = true;
     }
 
-    /** Tells it now. */
+    /** Sends a report immediately. */
     void push() {
         sequence = node.nextChange();
         report = current();

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where the replicas of a node hand out what they have of a load to the members that read from them. */
+/** Serves the load files of this node's replicas to other members, for relayed downloads. */
 public final class RelayDesk {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDesk.class);
 
@@ -28,23 +28,23 @@ public final class RelayDesk {
 
     private record Offer(long loadId, String manifestDigest, StagedCopy copy) {}
 
-    /** What the replica has from now on. */
+    /** Registers the replica's copy of a load, replacing any earlier one. */
     void offer(Gpid gpid, long loadId, String manifestDigest, StagedCopy copy) {
         offers.put(gpid, new Offer(loadId, manifestDigest, copy));
     }
 
-    /** It has nothing any more of loads up to that one. */
+    /** Unregisters the replica's copy if it belongs to this load or an earlier one. */
     void withdraw(Gpid gpid, long upToLoadId) {
         offers.computeIfPresent(gpid, (same, offer) -> offer.loadId() <= upToLoadId ? null : offer);
     }
 
-    /** True if the replica compared the MD5 of that file of a load as it came, since this process began. */
+    /** True if this process verified the file's MD5 while downloading it. */
     boolean isRightByMd5(Gpid gpid, long loadId, SstFile file) {
         Offer offer = offers.get(gpid);
         return offer != null && offer.loadId() == loadId && offer.copy().isRightByMd5(file);
     }
 
-    /** Answers a member; blocks. */
+    /** Handles a member's request for part of a file. Blocks. */
     public LoadPartReply read(LoadPartRequest request) {
         Gpid gpid = Wire.gpid(request.getGpid());
         Offer offer = offers.get(gpid);
@@ -68,7 +68,7 @@ public final class RelayDesk {
         }
     }
 
-    /** Asks another member of the replica's group. */
+    /** Returns the transport that requests file parts from other members. */
     static GroupRelay.Transport transport(LoadHost host, long loadId, String manifestDigest) {
         return (member, file, offset, lengthMax) -> {
             LoadPartRequest request = new LoadPartRequest(

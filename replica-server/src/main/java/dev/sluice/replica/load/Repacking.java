@@ -14,13 +14,13 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the files of a partition anew as fewer ones, before an engine takes them. */
+/** Merges the files of a partition into fewer files before they are ingested. */
 record Repacking(NodeLoads node, String where, StagingRules rules) {
     private static final Logger LOG = LoggerFactory.getLogger(Repacking.class);
 
     static final String REPACKED = "load.repacked";
 
-    /** Returns the files to take: those as they came, if it cannot be done here and need not be. */
+    /** Returns the files to ingest: the original ones if repacking is neither possible nor required. */
     List<Path> repack(StagingDirectory directory, Manifest manifest, StopSignal stop)
             throws SourceException, StoppedException, IOException {
         List<Path> sources = directory.paths(manifest);
@@ -34,7 +34,7 @@ record Repacking(NodeLoads node, String where, StagingRules rules) {
                     repacked.get().size());
             return repacked.get();
         }
-        // What was given up may be in the way of what needs the disk.
+        // Free the space of the abandoned output.
         node.files().deleteTree(directory.repacked());
         rules.requireNoMerge(manifest);
         return sources;

@@ -7,13 +7,13 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Which replicas of a node have a load on its way, and since when, for the meters. Safe for use by several threads. */
+/** Tracks which replicas of a node have a load in progress and since when, for metrics. Thread-safe. */
 final class RunningLoads {
     private final Clock clock;
     private final Map<MemberDriver, Since> running = new ConcurrentHashMap<>();
     private final Map<MemberDriver, Since> publishing = new ConcurrentHashMap<>();
 
-    /** When something began, by {@link Clock#nowMs}. */
+    /** The start time of a load or its publish, by {@link Clock#nowMs}. */
     private record Since(long loadId, long beganMs) {
         private Since orOlder(Since before) {
             return before.loadId == loadId ? before : this;
@@ -24,11 +24,7 @@ final class RunningLoads {
         this.clock = clock;
     }
 
-    /**
-     * The load of a replica stands like this.
-     *
-     * @return true if this was the last that ran
-     */
+    /** Records the state of a replica's load. Returns true if the last running load has just ended. */
     boolean stands(MemberDriver replica, MemberLoad load) {
         Since now = new Since(load.state().loadId(), clock.nowMs());
         boolean ran = running.containsKey(replica);
@@ -45,7 +41,7 @@ final class RunningLoads {
         }
     }
 
-    /** A replica is gone. */
+    /** Called when a replica closes. */
     void forget(MemberDriver replica) {
         running.remove(replica);
         publishing.remove(replica);

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A replica's place among those that wait for a download slot, or its slot. Belongs to the replica's event loop. */
+/** A replica's pending request for a download slot, or the slot that it holds. Confined to the replica's event loop. */
 final class SlotRequest {
     private static final long REVIEW_MS = 1_000;
 
@@ -15,7 +15,7 @@ final class SlotRequest {
     private final int appId;
     private final String who;
     private TransferSlots.@Nullable Ticket ticket;
-    /** Counts asking and giving back, so that a grant that comes late is not taken for the newest. */
+    /** Incremented on every request and release, so that a late grant is recognized as stale. */
     private long number;
 
     SlotRequest(TransferSlots slots, EventLoop loop, int appId, String who) {
@@ -25,7 +25,7 @@ final class SlotRequest {
         this.who = who;
     }
 
-    /** @param granted gets the number of this request, on any thread */
+    /** Requests a slot; {@code granted} gets the number of this request, on any thread. */
     void request(int priority, LongConsumer granted) {
         release();
         long request = number;
@@ -43,7 +43,7 @@ final class SlotRequest {
         }
     }
 
-    /** The download has moved bytes. */
+    /** Called when the download makes progress. */
     void onProgress() {
         if (ticket != null) {
             ticket.onProgress();
@@ -73,7 +73,7 @@ final class SlotRequest {
         }
     }
 
-    /** How many wait before it. */
+    /** The number of requests ahead of this one in the queue. */
     int ahead() {
         TransferSlots.Ticket held = ticket;
         return held == null ? 0 : held.ahead();

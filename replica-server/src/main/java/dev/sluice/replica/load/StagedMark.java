@@ -16,14 +16,14 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * What lies on the disk of one replica of its loads: {@code <load id>/} with the files, and beside it {@code <load
- * id>.staged} once all of them are verified.
+ * The on-disk layout of a replica's loads: the directory {@code <load id>/} with the files, and the marker {@code <load id>.staged} once
+ * all of them are verified.
  */
 final class StagedMark {
     private static final String SUFFIX = ".staged";
     /** Ends the mark if repacking left no file. Otherwise a count of 0 means that the files were not repacked. */
     private static final String NO_ROWS = " no-rows";
-    /** Format, digest of the manifest, whether full checks were run, and of repacked files how many and their bytes. */
+    /** Fields: format, manifest digest, whether full checks were run, and the number and total size of the repacked files. */
     private static final Pattern FORMAT =
             Pattern.compile("2 (\\S+) (true|false) (\\d{1,6}) (\\d{1,18})(" + NO_ROWS + ")?\n");
 
@@ -38,9 +38,9 @@ final class StagedMark {
     }
 
     /**
-     * What was found of the newest load.
+     * The on-disk state of a load.
      *
-     * @param fullChecks the full checks were run here; without meaning if not staged
+     * @param fullChecks whether the full checks were run here; meaningless if the load is not staged
      */
     record Found(long loadId, Optional<StagedSet> staged, boolean fullChecks) {}
 
@@ -59,7 +59,7 @@ final class StagedMark {
         return Optional.of(find(newest));
     }
 
-    /** What was found of that load, which is perhaps not there. */
+    /** Reads the on-disk state of a load, which need not exist. */
     Found find(long loadId) throws IOException {
         Path mark = mark(loadId);
         Found part = new Found(loadId, Optional.empty(), false);
@@ -91,7 +91,7 @@ final class StagedMark {
                 .toList();
     }
 
-    /** -1 if one is missing. */
+    /** Returns the total size, or -1 if a file is missing. */
     private long bytes(List<Path> paths) throws IOException {
         long sum = 0;
         for (Path path : paths) {
@@ -103,7 +103,7 @@ final class StagedMark {
         return sum;
     }
 
-    /** What a load that was begun has still to bring to the disk; 0 if it did not get as far as its manifest. */
+    /** The bytes that a partial load still has to download; 0 if its manifest is not on disk. */
     long missingBytes(long loadId) throws IOException {
         Optional<Manifest> begun = staging(loadId).findManifest();
         return begun.isPresent() ? staging(loadId).missingBytes(begun.get()) : 0;
@@ -127,13 +127,13 @@ final class StagedMark {
         files.syncDirectory(directory);
     }
 
-    /** Deletes all of the loads up to that one. */
+    /** Deletes all loads up to and including the given one. */
     void deleteUpTo(long upToLoadId) throws IOException {
         if (!files.isDirectory(directory)) {
             return;
         }
         for (String name : files.list(directory)) {
-            // The mark sorts behind its directory, but must go first: without it the rest is only a part.
+            // Delete the markers first, so that a crash leaves a load that counts as partial.
             if (name.contains(SUFFIX) && loadId(name) <= upToLoadId) {
                 files.delete(directory.resolve(name));
             }

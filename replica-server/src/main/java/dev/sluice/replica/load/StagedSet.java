@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a replica has of a load once all of it is verified.
+ * A fully verified load on a replica's disk.
  *
- * @param files what the engine takes, in this order: the files of the manifest, or their rows repacked
+ * @param files the files to ingest, in order: those of the manifest, or their repacked replacements
  */
 record StagedSet(Manifest manifest, List<Path> files) {}

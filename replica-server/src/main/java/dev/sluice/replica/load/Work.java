@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One attempt of one replica at fetching or verifying. It ends exactly once, by one of the listener's last three. */
+/**
+ * One attempt of a replica to download or verify a load. It ends with exactly one call of {@code onDone}, {@code onFailed} or {@code
+ * onStopped}.
+ */
 final class Work {
     private static final Logger LOG = LoggerFactory.getLogger(Work.class);
     private static final int MANIFEST_ATTEMPTS_MAX = 6;
@@ -59,7 +62,7 @@ final class Work {
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private volatile boolean begun;
 
-    /** Hears of the work, on any thread. */
+    /** Receives progress and the result, on any thread. */
     interface Listener {
         void onManifest(FileTotals totals);
 
@@ -72,7 +75,7 @@ final class Work {
         void onStopped();
     }
 
-    /** What {@link dev.sluice.replica.engine.Engine#findBehindConflict} says. */
+    /** Calls {@link dev.sluice.replica.engine.Engine#findBehindConflict}. */
     interface BehindCheck {
         Optional<String> findBehindConflict(List<Path> stagedFiles);
     }
@@ -101,7 +104,7 @@ final class Work {
         stop.stop();
     }
 
-    /** Done once nothing of it runs any more, and the listener has heard how it ended. */
+    /** Completes once the work has stopped and the listener has received the result. */
     CompletableFuture<?> ended() {
         return ended;
     }
@@ -157,7 +160,7 @@ final class Work {
         });
     }
 
-    /** What was right when it came and is not any more goes: it would be taken for verified at the next attempt too. */
+    /** Verifies the files. A file corrupted on the local disk is deleted, or the next attempt would not download it again. */
     private void verify(VerifyRequest request) throws SourceException, StoppedException, IOException {
         try {
             if (rules.comparesMd5ForAll()) {
@@ -176,7 +179,7 @@ final class Work {
             throws SourceException, StoppedException, IOException {
         Optional<StagedSet> known = disk.find(order.loadId()).staged();
         if (known.isPresent() && known.get().manifest().equals(manifest)) {
-            // The engine may have taken them already, and knows them again only by being the same files.
+            // Keep the same files: the engine may have ingested them already, and recognizes them only by inode.
             return known.get().files();
         }
         return rules.isRepacked(manifest)
@@ -184,7 +187,7 @@ final class Work {
                 : directory.paths(manifest);
     }
 
-    /** After publish it would be too late. */
+    /** Checks for conflicts during staging, because a load can no longer fail once it is published. */
     private void requireFitsBehind(List<Path> files) throws SourceException {
         Optional<String> conflict = engine.findBehindConflict(files);
         if (conflict.isPresent()) {
@@ -196,7 +199,7 @@ final class Work {
         stop.throwIfStopped();
         StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(order.loadId()));
         node.desk().offer(gpid, order.loadId(), order.manifestDigest(), copy);
-        // Who compares it for all does so while the disk writes.
+        // The member that checks the MD5 for the whole group does so during the download.
         boolean isMd5Later = rules.isMd5Later() && !rules.comparesMd5ForAll();
         Download download = node.downloader().start(source, manifest, relay, copy, isMd5Later, listener::onProgress);
         StopSignal.Registration registration = stop.onStop(download::stop);
@@ -262,7 +265,7 @@ final class Work {
         void run() throws SourceException, StoppedException, IOException;
     }
 
-    /** A thread that cannot be started is a failure like those on it. */
+    /** Runs the job on the executor. A failure to start a thread is handled like a failure of the job. */
     private void start(Executor threads, Job job) {
         run(() -> threads.execute(() -> {
             node.workBegins();

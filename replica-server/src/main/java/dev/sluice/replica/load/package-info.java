@@ -1,8 +1,8 @@
 /**
- * Drives the loads of a node's replicas: performs the effects that {@link dev.sluice.bulkload.load} decides.
+ * Drives the loads of a node's replicas by performing the effects that {@link dev.sluice.bulkload.load} decides. Read {@link
+ * dev.sluice.replica.load.MemberDriver} first.
  *
- * <p>The state of a replica's load belongs to the replica's event loop. What waits for a store or a disk runs on a small
- * pool and comes back as an event. Progress is what lies verified on the disk: nothing else is remembered over a restart.
+ * <p>Load state is confined to the replica's event loop; blocking I/O runs on a small pool. Only the files on disk survive a restart.
  */
 @NullMarked
 package dev.sluice.replica.load;

@@ -10,12 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The orderly end of a node: it gives up its lease, lets its primaries commit the writes that they have taken, and says farewell to
- * the leader.
+ * The graceful shutdown of a node: it gives up its lease, lets its primaries commit their outstanding writes, and notifies the leader.
  *
- * <p>Only the first step is needed for safety: from then on it is a node whose lease has ended. The second spares clients writes of
- * unknown outcome. For the same reason a node with primaries stays a moment longer: until the leader has named others, clients come
- * here, and can try again after a refusal but not always after a broken connection. Runs on the control loop.
+ * <p>Only the first step is needed for safety, since the node then acts as if its lease had expired. The second spares clients writes of
+ * unknown outcome. For the same reason a node with primaries stays up a moment longer: clients keep coming until the leader has chosen new
+ * primaries, and can retry after a rejection but not always after a broken connection. Runs on the control loop.
  */
 final class Departure {
     private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
@@ -31,7 +30,7 @@ final class Departure {
     private boolean said;
     private boolean streamEnded;
 
-    /** @param left is completed when there is nothing more to wait for */
+    /** Creates the departure; {@code left} is completed when the server may shut down. */
     Departure(
             EventLoop loop,
             Supplier<CompletableFuture<List<ReplicaReport>>> reports,
@@ -50,7 +49,7 @@ final class Departure {
         awaitWrites();
     }
 
-    /** The leader has heard it, or cannot any more. */
+    /** Called when the stream ends: the leader has received the departure, or no longer can. */
     void onStreamEnded() {
         streamEnded = true;
         if (!said || !hadPrimaries) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The last epochs that ended in the partitions that a node leads, until the meta leader is told. A whole app takes one entry. */
+/** Buffers the epochs ended by this node's primaries until they are sent to the meta leader, with one entry per app and epoch. */
 final class EndedEpochs {
     private final Map<Integer, Map<Long, List<Integer>>> partitions = new TreeMap<>();
 

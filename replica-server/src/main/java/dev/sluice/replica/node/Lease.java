@@ -4,31 +4,31 @@ import dev.sluice.common.time.Clock;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Until when this node may serve as primary. Counted from sending a beat that the leader answered, on the node's own clock,
- * so that it ends before the leader's grace does. Safe for use by several threads.
+ * The time until which this node may serve as primary. It is counted on the local clock from the sending of an acknowledged heartbeat, so
+ * that it expires before the leader's grace period does. Thread-safe.
  */
 public final class Lease {
     private final Clock clock;
     private final AtomicLong endMs;
     private volatile boolean givenUp;
 
-    /** A lease that has ended. */
+    /** Creates an expired lease. */
     public Lease(Clock clock) {
         this.clock = clock;
         this.endMs = new AtomicLong(clock.nowMs());
     }
 
-    /** A beat that was sent then was answered. An earlier end than the known one changes nothing. */
+    /** Extends the lease after the reply to a heartbeat sent at {@code sentAtMs}. Never shortens it. */
     public void extend(long sentAtMs, long leaseMs) {
         endMs.accumulateAndGet(sentAtMs + leaseMs, Math::max);
     }
 
-    /** Ends it now and for good: nothing extends it any more. */
+    /** Ends the lease permanently. */
     void giveUp() {
         givenUp = true;
     }
 
-    /** True while it lasts. To be asked after the value was read: a pause before the answer must not matter. */
+    /** True until the lease expires. Check this after reading a value, so that a process pause cannot cause a stale read. */
     public boolean isValid() {
         return !givenUp && clock.nowMs() < endMs.get();
     }

@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What {@code node.json} in every data directory says: the cluster that the data belongs to, the incarnation of the last
- * process, and which directories the node has. Written with fsync before it counts.
+ * The content of {@code node.json} in every data directory: the cluster id, the incarnation of the last process, and the node's set of
+ * directories. Changes are fsynced before they take effect.
  *
- * <p>Its format version is that of everything in the directory: the one that the cluster writes. A release that does not read
- * that does not start, and so touches nothing.
+ * <p>Its format version is the one that the cluster writes, and applies to everything in the directory. A release that cannot read that
+ * version refuses to start, and so modifies nothing.
  */
 public final class NodeIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
@@ -37,7 +37,7 @@ public final class NodeIdentity {
     private static final String FILE = "node.json";
 
     private final FileSystem files;
-    /** Each with its name, which goes with the disk wherever that is mounted. */
+    /** The id of each directory, which stays with the disk wherever it is mounted. */
     private final Map<Path, String> directories;
 
     private final Set<String> everKnown;
@@ -61,8 +61,8 @@ public final class NodeIdentity {
     }
 
     /**
-     * Reads it, and counts a new incarnation: above the last one, and above the clock if that is further. Throws if the
-     * directories belong to different clusters; nothing is written then.
+     * Reads the identity and starts a new incarnation: the last one plus 1, or the wall-clock time if that is higher. Throws without
+     * writing anything if the directories belong to different clusters.
      */
     public static NodeIdentity begin(FileSystem files, List<Path> paths, long wallMs) throws IOException {
         String clusterId = "";
@@ -124,22 +124,22 @@ public final class NodeIdentity {
         return identity;
     }
 
-    /** Empty while the node belongs to no cluster yet. Any thread. */
+    /** Empty until the node has joined a cluster. Thread-safe. */
     public String clusterId() {
         return clusterId;
     }
 
-    /** Of this process. */
+    /** The incarnation of this process. */
     public long incarnation() {
         return incarnation;
     }
 
-    /** Which the node writes, as its cluster has agreed. Any thread. */
+    /** The format version that the cluster writes. Thread-safe. */
     public int format() {
         return format;
     }
 
-    /** True if a data directory that the node once had is not there: a replica that is not found may lie in it. */
+    /** True if a previously known data directory is missing, so a replica that is not found may still exist. */
     public boolean lacksDirectories() {
         return !lacking().isEmpty();
     }
@@ -150,7 +150,7 @@ public final class NodeIdentity {
         return lacking;
     }
 
-    /** The node belongs to that cluster from now on. */
+    /** Persists the cluster id. Throws if the node belongs to another cluster. */
     void adopt(String cluster) throws IOException {
         if (!clusterId.isEmpty() && !clusterId.equals(cluster)) {
             throw new IOException(
@@ -162,7 +162,7 @@ public final class NodeIdentity {
         }
     }
 
-    /** The cluster writes that format from now on. */
+    /** Persists a higher format version. */
     void raiseFormat(int raised) throws IOException {
         if (raised > format) {
             write(clusterId, raised);
@@ -243,7 +243,7 @@ public final class NodeIdentity {
                         .orElse("");
     }
 
-    /** Directories that lost only their file take the unclaimed names, so that the server does not miss them for ever. */
+    /** Gives the unclaimed ids to directories that lost only their {@code node.json}, so that they do not count as missing forever. */
     private static void restoreNames(List<Path> damaged, Map<Path, String> directories, Set<String> known) {
         List<String> unclaimed = new ArrayList<>(known);
         unclaimed.removeAll(directories.values());

@@ -45,24 +45,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one long-lived connection to the meta leader. It finds the leader, registers, sends beats on their own timer, reports
- * what changed at once and everything at a slow beat, and hands directives over.
+ * The long-lived connection to the meta leader. It finds the leader, registers, sends heartbeats, reports changes immediately and the full
+ * state periodically, and delivers directives.
  *
- * <p>Of reports that cannot be sent yet only the newest of each partition is kept. Everything here runs on the control loop.
+ * <p>While reports cannot be sent, only the newest for each partition is kept. Everything here runs on the control loop.
  */
 public final class NodeStream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStream.class);
-    /** Nobody has so many partitions that all is to be heard more seldom. */
+    /** Caps the factor by which the leader can lengthen the interval of full reports. */
     private static final int REPORT_PAUSE_MAX = 100;
 
-    /** The format version that has marks in logs. */
+    /** The first format version with epoch marks in logs. */
     private static final int EPOCHS_SINCE = 6;
 
     private static final Backoff RETRY = new Backoff(50, 1_000);
-    /** While the lease lasts there is a leader to be found before it ends. */
+    /** Retry faster while the lease is valid, to find a leader before it expires. */
     private static final long RETRY_MS_MAX_LEASED = 200;
 
-    /** Whoever was silent is asked for so long first, then for twice as long each time: the next leader may be elsewhere. */
+    /** The registration timeout. It starts short after the leader has gone silent, since another may be elected, and then doubles. */
     private static final Backoff WELCOME = new Backoff(300, 3_000);
 
     private static final long SILENCE_MS_MIN = 1_000;
@@ -72,7 +72,7 @@ public final class NodeStream implements AutoCloseable {
 
     private final EventLoop loop;
     private final RpcClient rpc;
-    /** Those of the group, as its leader said last, before those that the options name. */
+    /** The meta servers: the members last reported by the leader, followed by the configured ones. */
     private List<HostPort> metas;
 
     private final HostPort self;
@@ -81,11 +81,11 @@ public final class NodeStream implements AutoCloseable {
     private final AgreedClock agreedClock;
     private final Node node;
     private final long reportAllMs;
-    /** Between two reports of everything, in times of that. */
+    /** The interval of full reports, as a multiple of {@code reportAllMs}. */
     private int reportPause = 1;
-    /** How often that time has passed since the last one. */
+    /** Periods of {@code reportAllMs} since the last full report. */
     private int sinceAll;
-    /** For each report of everything that is being made: of whom something newer was said meanwhile. */
+    /** For each full report being collected, the partitions that have had a newer update meanwhile. */
     private final Set<Set<Gpid>> collecting = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private final Map<Gpid, ReplicaReport> reports = new TreeMap<>();
@@ -96,7 +96,7 @@ public final class NodeStream implements AutoCloseable {
     private @Nullable RpcStream<NodeStreamUp> stream;
     private @Nullable HostPort hint;
     private @Nullable Departure departure;
-    /** Did not answer when it was asked last. Others may still take it for the leader, and it is asked in its turn. */
+    /** The server that last timed out. Leader hints that name it are ignored, but it is still tried in rotation. */
     private @Nullable HostPort silent;
 
     private long welcomeMsMax = WELCOME.maxMs();
@@ -109,14 +109,14 @@ public final class NodeStream implements AutoCloseable {
     private long beatSequence;
     private boolean welcome;
     private boolean leaderTakesFarewell;
-    /** All replicas here have heard what the leader said when this stream began. */
+    /** All replicas have processed the leader's initial directives on this stream. */
     private boolean told;
     /** This stream has extended the lease. */
     private boolean leased;
-    /** When the newest beat that was answered on this stream was sent. */
+    /** The send time of the newest acknowledged heartbeat on this stream. */
     private long answeredSentAtMs = NEVER;
 
-    /** The disks are to be reported, whether a replica has something to say or not. */
+    /** A disk report is due, even if there is no replica report. */
     private boolean disksDue;
 
     private boolean sending;
@@ -124,7 +124,7 @@ public final class NodeStream implements AutoCloseable {
     private boolean refusedBefore;
     private boolean formatTrouble;
 
-    /** The node behind the stream; on the control loop. */
+    /** The node's side of the stream. Called on the control loop. */
     public interface Node {
         CompletableFuture<List<ReplicaOnDisk>> onDisk();
 
@@ -134,16 +134,18 @@ public final class NodeStream implements AutoCloseable {
 
         void onEpochs(EpochOrder order);
 
-        /** All that the leader knows of this node was named. */
+        /** Called with all partitions in the leader's full list of directives for this node. */
         void onListed(Set<Gpid> named);
 
-        /** Its data directories, as they were measured last. */
+        /** The last measured status of the data directories. */
         List<DiskReport> disks();
     }
 
     /**
-     * @param metas addresses of meta servers, tried in turn; the leader names the others
-     * @param reportAllMs everything is reported so often, changed or not; more seldom to a leader of many partitions
+     * Creates the stream.
+     *
+     * @param metas addresses of meta servers, tried in rotation; the rest are learned from the leader
+     * @param reportAllMs interval of full reports; a leader with many partitions may lengthen it
      */
     public NodeStream(
             EventLoop loop,
@@ -171,7 +173,7 @@ public final class NodeStream implements AutoCloseable {
         loop.schedule(reportAllMs, this::reportAll);
     }
 
-    /** The newest of a replica; sent as soon as the stream has room. */
+    /** Queues a replica's report, replacing any unsent one. It is sent as soon as the stream is writable. */
     public void onReport(ReplicaReport report) {
         Gpid gpid = Wire.gpid(report.getGpid());
         reports.put(gpid, report);
@@ -179,7 +181,7 @@ public final class NodeStream implements AutoCloseable {
         sendSoon();
     }
 
-    /** A replica was given up and is gone from the disk. */
+    /** Reports that a replica was removed. */
     public void onRemoved(Gpid gpid) {
         reports.remove(gpid);
         removed.add(gpid);
@@ -187,13 +189,13 @@ public final class NodeStream implements AutoCloseable {
         sendSoon();
     }
 
-    /** Every member of a partition that is led here has ended that epoch. */
+    /** Reports that all members have ended the epoch in a partition whose primary is on this node. */
     public void onEpoch(Gpid gpid, long epoch) {
         ended.add(gpid, epoch);
         sendSoon();
     }
 
-    /** The leader that this node listens to, null while it looks for one. */
+    /** The leader that this node is registered with; null while it searches for one. */
     public @Nullable HostPort leader() {
         return welcome ? hint : null;
     }
@@ -242,7 +244,7 @@ public final class NodeStream implements AutoCloseable {
         });
     }
 
-    /** Who is in the meta group changes while this server runs. */
+    /** Refreshes the list of meta servers, which can change while this server runs. */
     private void learnMetas(HostPort leader) {
         var unused = rpc.call(
                         leader, AdminRpcs.CLUSTER_INFO, RequestHeader.toServer(ANSWER_MS), new ClusterInfoRequest())
@@ -309,7 +311,7 @@ public final class NodeStream implements AutoCloseable {
             }
             if (error == ErrorCode.ERR_SERVICE_NOT_ACTIVE
                     && Objects.requireNonNullElse(answer.getClusterId(), "").isEmpty()) {
-                // The journal that counted the terms so far is lost; the group that rebuilds the cluster counts anew.
+                // The meta journal was lost, and the group that rebuilds the cluster starts its terms over.
                 term = 0;
             }
             retry(from + " answers " + error + " " + answer.getHint());
@@ -368,7 +370,7 @@ public final class NodeStream implements AutoCloseable {
         loop.schedule(beatIntervalMs, () -> beat(mine));
     }
 
-    /** Early enough to find the next leader, if there is one, while the lease lasts. */
+    /** Times out early enough to find a new leader before the lease expires. */
     private boolean isLeaderSilent(long nowMs) {
         return !beatsSentAtMs.isEmpty()
                 && nowMs - beatsSentAtMs.values().iterator().next() >= Math.max(leaseMs / 2, SILENCE_MS_MIN);
@@ -387,7 +389,7 @@ public final class NodeStream implements AutoCloseable {
         raiseFormat(reply.getFormat());
         reportPause = Math.max(1, Math.min(reply.getReportPause(), REPORT_PAUSE_MAX));
         if (leased && !lease.isValid()) {
-            // Others may serve in its place by now, and an answer to a beat is faster than the word of it.
+            // A failover may have happened, and heartbeat replies can overtake the directives that announce it.
             retry("the lease ended: what changed meanwhile is to be told first");
             return;
         }
@@ -395,7 +397,7 @@ public final class NodeStream implements AutoCloseable {
         extendLease();
     }
 
-    /** Tried again at every beat, until the disk takes it. */
+    /** Persists the format version. After a disk error it is retried with the next heartbeat reply. */
     private void raiseFormat(int raised) {
         try {
             identity.raiseFormat(raised);
@@ -434,7 +436,7 @@ public final class NodeStream implements AutoCloseable {
         }
     }
 
-    /** What was handed to the replicas is heard by all of them before the lease is extended. */
+    /** Extends the lease only once every replica has processed its directives. Collecting the reports acts as the barrier. */
     private void tellBehind(int mine) {
         var unused = node.reports()
                 .thenAccept(behind -> loop.execute(() -> {
@@ -483,7 +485,7 @@ public final class NodeStream implements AutoCloseable {
                 }));
     }
 
-    /** Once for everything that changes in this turn of the loop. */
+    /** Coalesces all changes from this turn of the loop into one send. */
     private void sendSoon() {
         if (!sending) {
             sending = true;
@@ -528,8 +530,8 @@ public final class NodeStream implements AutoCloseable {
     }
 
     /**
-     * Serves no more, and tells the leader so, which then need not wait for the end of the lease; from any thread. Completes within
-     * a second, and at once if there is no leader to tell.
+     * Stops serving and notifies the leader, which then need not wait for the lease to expire. Thread-safe. Completes within a second, or
+     * immediately if there is no leader.
      */
     public CompletableFuture<Void> leave() {
         CompletableFuture<Void> left = new CompletableFuture<>();
@@ -546,7 +548,7 @@ public final class NodeStream implements AutoCloseable {
         return left;
     }
 
-    /** Ends the stream. The lease goes on until it ends by itself, but nothing extends it. */
+    /** Closes the stream. The lease stays valid until it expires. */
     @Override
     public void close() {
         loop.execute(() -> {

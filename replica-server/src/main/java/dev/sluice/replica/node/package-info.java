@@ -1,6 +1,6 @@
 /**
- * Keeps a replica server in touch with the meta leader: the node stream, the lease that rides on it, and what the node's
- * directory says of cluster and incarnation.
+ * Connects a replica server to the meta leader: the node stream, the lease that its heartbeats renew, and the node's persisted cluster id
+ * and incarnation. Read {@link dev.sluice.replica.node.NodeStream} first.
  */
 @NullMarked
 package dev.sluice.replica.node;

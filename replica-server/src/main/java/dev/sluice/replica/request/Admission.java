@@ -7,21 +7,21 @@ import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.node.Lease;
 import dev.sluice.replica.replication.RoleName;
 
-/** Whether a replica may serve a request, in the order of the protocol's checks. Throttling stands between two of them. */
+/** Checks whether a replica may serve a request, in the order that the protocol requires. Reads are throttled between two checks. */
 final class Admission {
     private final Lease lease;
     private final long writeBytesMax;
 
-    /** The longest request of a write has {@code writeBytesMax} bytes. */
+    /** Creates the checker; {@code writeBytesMax} is the maximum size of a write request. */
     Admission(Lease lease, long writeBytesMax) {
         this.lease = lease;
         this.writeBytesMax = writeBytesMax;
     }
 
-    /** What comes of a check. */
+    /** The result of an admission check. */
     enum Verdict {
         SERVE(ErrorCode.ERR_OK),
-        /** No answer: the operator wants clients to time out. */
+        /** No reply, because the operator wants clients to time out. */
         SILENCE(ErrorCode.ERR_OK),
         REFUSE_STATE(ErrorCode.ERR_INVALID_STATE),
         REFUSE_SIZE(ErrorCode.ERR_INVALID_DATA),
@@ -39,7 +39,7 @@ final class Admission {
         }
     }
 
-    /** A write of a key with that hash. */
+    /** Checks a write of a key with the given hash. */
     Verdict ofWrite(ReplicaView view, AppRules rules, RequestHeader header, long keyHash) {
         AppRules.Denial denial = rules.denial();
         if (denial.ofWrites()) {
@@ -59,7 +59,7 @@ final class Admission {
         return enough ? Verdict.SERVE : Verdict.REFUSE_MEMBERS;
     }
 
-    /** Answers a request that is not served. */
+    /** Rejects or drops a request, according to the verdict. */
     void refuse(Verdict verdict, Responder<?> responder) {
         if (verdict == Verdict.SILENCE) {
             responder.drop();
@@ -68,13 +68,13 @@ final class Admission {
         }
     }
 
-    /** What of a read is looked at before throttling. */
+    /** The checks of a read before throttling. */
     Verdict ofRead(ReplicaView view, AppRules rules, RequestHeader header) {
         AppRules.Denial denial = rules.denial();
         if (denial.ofReads()) {
             return denied(denial);
         }
-        // Scans of a whole table send the index of the partition in place of a hash.
+        // Full table scans send the partition index instead of a hash.
         if (rules.validatesHash() && !rules.isOf(header.gpid().partitionIndex(), header.partitionHash())) {
             return Verdict.REFUSE_PARTITION;
         }
@@ -82,7 +82,7 @@ final class Admission {
         return isMember ? Verdict.SERVE : Verdict.REFUSE_STATE;
     }
 
-    /** What is looked at behind throttling. Once the value is read as well: a pause must not have outlived the lease. */
+    /** The check of a read after throttling. It is repeated after the value is read, in case the lease expired during a pause. */
     boolean serves(ReplicaView view, boolean backup) {
         return view.isPrimary()
                 ? servesAsPrimary(view)

@@ -8,14 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an app's envs say about requests. The meta server checks values when they are set; one that cannot be read here counts
- * as absent.
+ * The request settings in an app's envs. The meta server validates values when they are set; one that cannot be parsed here counts as
+ * absent.
  *
- * @param partitionCount 0: not known yet
- * @param slowQueryMs a read that takes longer is logged; -1: as the server's option says
- * @param iterationMs time limit of range reads, 0: none; -1: as the server's option says
- * @param readsCommittedEpoch whoever names no epoch reads at the last that has ended in all partitions
- * @param validatesHash rows that belong to another partition are hidden, and requests for them refused
+ * @param partitionCount 0 if not known yet
+ * @param slowQueryMs reads that take longer are logged; -1 to use the server's option
+ * @param iterationMs time limit of range reads, 0 for none; -1 to use the server's option
+ * @param readsCommittedEpoch reads that specify no epoch use the last committed epoch
+ * @param validatesHash rows that belong to another partition are hidden, and requests for them rejected
  */
 record AppRules(
         int partitionCount,
@@ -33,7 +33,7 @@ record AppRules(
     /** The value version of the app's rows: 0, 1 or 2; given when it is created. */
     private static final String VALUE_VERSION = "value_version";
 
-    /** What an operator keeps clients from. */
+    /** Which client requests an operator has blocked, and whether they are dropped or rejected. */
     enum Denial {
         NOTHING,
         SILENT_ALL,
@@ -88,7 +88,7 @@ record AppRules(
                 throttle(envs, "replica.backup_request_throttling", partitions));
     }
 
-    /** True if a key of that hash lives in the partition, or if that is not known. */
+    /** True if a key with this hash belongs to the partition, or if the partition count is unknown. */
     boolean isOf(int partitionIndex, long keyHash) {
         return partitionCount <= 0 || PartitionHash.partitionIndex(keyHash, partitionCount) == partitionIndex;
     }

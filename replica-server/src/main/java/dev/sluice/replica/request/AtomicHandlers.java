@@ -30,8 +30,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * incr, check_and_set, check_and_mutate. An operation that does not pass, or whose values are bad, writes no row, but has its
- * place in the log all the same: what it saw is then what every later primary sees.
+ * Handles incr, check_and_set and check_and_mutate. An operation whose check fails or whose values are invalid writes no rows, but still
+ * goes through the log, so that every later primary sees the state that it saw.
  */
 final class AtomicHandlers {
     private final String server;
@@ -146,7 +146,7 @@ final class AtomicHandlers {
         });
     }
 
-    /** Answers a checked write; with the limit instead of the reply, if there was no memory for the checked value. */
+    /** Replies to a checked write, or fails it with the limit error if there was no memory for the checked value. */
     private static final class CheckedReply<R> implements Responder<R> {
         private final Responder<R> responder;
         private @Nullable LimitExceededException refusal;

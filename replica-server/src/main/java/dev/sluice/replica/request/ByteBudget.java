@@ -1,6 +1,6 @@
 package dev.sluice.replica.request;
 
-/** A bucket of bytes that reads empty afterwards, by what they found: one goes through while it is not empty. Thread-safe. */
+/** A token bucket that is charged after each read, by the bytes read. Reads are admitted while it is not empty. Thread-safe. */
 final class ByteBudget {
     private final long bytesPerSecond;
     private double left;

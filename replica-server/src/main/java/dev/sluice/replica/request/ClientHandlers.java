@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** What this server answers to clients. */
+/** Sets up the handlers for client reads and writes, and owns the open scans. */
 public final class ClientHandlers implements AutoCloseable {
     private final Scans scans;
 
@@ -20,12 +20,12 @@ public final class ClientHandlers implements AutoCloseable {
     }
 
     /**
-     * Adds all to the table.
+     * Registers all client handlers.
      *
-     * @param deniesClients asked with each request: while it is so, none is answered
-     * @param reads runs reads; refuses with {@code RejectedExecutionException} when it is full
-     * @param writeBytesMax longest body of a write ({@code max_allowed_write_size})
-     * @param readLatency hears how long each read of rows took that a client named; scans read as much as they like
+     * @param deniesClients checked for each request; while true, requests are dropped without a reply
+     * @param reads runs reads; throws {@code RejectedExecutionException} when its queue is full
+     * @param writeBytesMax maximum body size of a write ({@code max_allowed_write_size})
+     * @param readLatency records the latency of key lookups; scans are excluded because their size is unbounded
      */
     public static ClientHandlers register(
             RpcHandlers handlers,
@@ -48,12 +48,12 @@ public final class ClientHandlers implements AutoCloseable {
         return new ClientHandlers(scans);
     }
 
-    /** Ends scans that nobody continues, of those partitions; every so often. */
+    /** Closes the idle scans of the matching partitions. Called periodically. */
     public void expireScans(Predicate<Gpid> which) {
         scans.expire(which);
     }
 
-    /** The partition's engine is about to be replaced or closed. */
+    /** Closes the partition's scans before its engine is replaced or closed. */
     public void endScans(Gpid gpid) {
         scans.end(gpid);
     }

@@ -2,7 +2,7 @@ package dev.sluice.replica.request;
 
 import dev.sluice.common.time.Clock;
 
-/** When a read stops going on. */
+/** The time limit of a range read. */
 final class Deadline {
     private final Clock clock;
     private final long endMs;
@@ -12,7 +12,7 @@ final class Deadline {
         this.endMs = endMs;
     }
 
-    /** So long from now; never if {@code ms} is 0, or more than a clock can show. */
+    /** A deadline {@code ms} from now. It never expires if {@code ms} is 0 or would overflow the clock. */
     static Deadline after(long ms, Clock clock) {
         long nowMs = clock.nowMs();
         return new Deadline(clock, ms == 0 || ms > Long.MAX_VALUE - nowMs ? Long.MAX_VALUE : nowMs + ms);

@@ -4,7 +4,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.wire.internal.AppDescription;
 import org.jspecify.annotations.Nullable;
 
-/** What one partition lets through: the rules of its app, and how much of its limits is used. Safe for use by several threads. */
+/** The request rules and throttling state of one partition. Thread-safe. */
 final class Gate {
     private final @Nullable AppDescription app;
     private final AppRules rules;
@@ -14,7 +14,7 @@ final class Gate {
     private final Throttle backupReads;
     private final ByteBudget readBytes;
 
-    /** The gate for an app as it is now; limits that did not change keep their count. */
+    /** Creates the gate for an app description. Throttles whose limits are unchanged keep their state from {@code before}. */
     Gate(@Nullable AppDescription app, @Nullable Gate before, long nowMs) {
         this.app = app;
         this.rules = AppRules.of(app);
@@ -31,8 +31,8 @@ final class Gate {
         return rules;
     }
 
-    /** True if it stands for that description; each directive brings a new one. */
-    @SuppressWarnings("ReferenceEquality") // envs are compared when a directive came, not with every request
+    /** True if this gate was built from that description instance. Each directive brings a new instance. */
+    @SuppressWarnings("ReferenceEquality") // envs are compared once per directive, not per request
     boolean isFor(@Nullable AppDescription now) {
         return app == now;
     }

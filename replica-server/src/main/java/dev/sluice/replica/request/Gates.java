@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The gates of all partitions of a node, and the requests that wait in front of them. */
+/** Holds the gate of each partition on this node, and delays or rejects throttled requests. */
 final class Gates {
     private static final int WAITING_MAX = 20_000;
 
@@ -30,8 +30,8 @@ final class Gates {
     }
 
     /**
-     * The replica of a partition; null if the request is over: the replica is not here and the caller was told, or clients are
-     * denied and get no answer.
+     * Returns the replica of a partition, or null if the request is finished: it was failed because the replica is not here, or dropped
+     * because clients are denied.
      */
     @Nullable
     Replica find(Gpid gpid, Responder<?> responder) {
@@ -47,12 +47,12 @@ final class Gates {
         return replica;
     }
 
-    /** The gate of a replica, for its app as it is now. */
+    /** Returns the replica's gate for its current app description. */
     Gate of(Replica replica) {
         AppDescription app = replica.view().app();
         Gate known = gates.get(replica.gpid());
         if (known == null) {
-            // No request may ever come again for a replica that is gone.
+            // Evict the gates of removed replicas, which may never get another request.
             gates.keySet().removeIf(gpid -> replicas.find(gpid) == null);
         }
         return known != null && known.isFor(app)
@@ -64,10 +64,9 @@ final class Gates {
     }
 
     /**
-     * Goes on with a request when its wait is over, or refuses it then. So that waiting requests are bounded, one too many is
-     * refused at once.
+     * Continues or rejects a request after its throttling delay. If too many requests are already delayed, it is rejected immediately.
      *
-     * @param goOn runs here, or on the replica's loop; must not block
+     * @param goOn runs on the calling thread or the replica's loop; must not block
      */
     void pass(
             Replica replica, Throttle.Verdict verdict, Responder<?> responder, boolean refusedSilently, Runnable goOn) {

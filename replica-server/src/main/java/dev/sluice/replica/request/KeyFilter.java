@@ -3,7 +3,7 @@ package dev.sluice.replica.request;
 import dev.sluice.common.data.Bytes;
 import dev.sluice.wire.data.FilterType;
 
-/** Which keys a reader wants to see. An empty pattern lets all pass. */
+/** The key filter of a read. An empty pattern matches all keys. */
 final class KeyFilter {
     private final FilterType type;
     private final byte[] pattern;

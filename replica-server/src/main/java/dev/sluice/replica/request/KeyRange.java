@@ -3,7 +3,7 @@ package dev.sluice.replica.request;
 import dev.sluice.common.data.StoredKey;
 import java.util.Arrays;
 
-/** Stored keys from one to another, each end in or out. Empty stop: no upper end. */
+/** A range of stored keys with inclusive or exclusive bounds. An empty stop key means no upper bound. */
 final class KeyRange {
     private byte[] start;
     private boolean startInclusive;
@@ -17,7 +17,7 @@ final class KeyRange {
         this.stopInclusive = stopInclusive;
     }
 
-    /** Raises the start to a key, which is in. */
+    /** Raises the lower bound to the key, inclusive. */
     void startAtLeast(byte[] key) {
         if (Arrays.compareUnsigned(start, key) < 0) {
             start = key;
@@ -25,7 +25,7 @@ final class KeyRange {
         }
     }
 
-    /** Keeps only keys with that prefix. */
+    /** Narrows the range to keys with the prefix. */
     void keepPrefix(byte[] prefix) {
         startAtLeast(prefix);
         byte[] behind = StoredKey.after(prefix);

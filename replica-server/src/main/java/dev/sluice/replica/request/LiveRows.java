@@ -4,9 +4,9 @@ import dev.sluice.replica.atomic.TableValues;
 import dev.sluice.replica.traffic.RequestCounts;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the rows that are there from those that have expired, and counts these. */
+/** Filters out expired rows and counts them. */
 record LiveRows(TableValues values, long wallMs, RequestCounts counts) {
-    /** The stored value of a row that is there, null otherwise. */
+    /** Returns the stored value, or null if the row is absent or expired. */
     byte @Nullable [] of(byte @Nullable [] stored) {
         byte[] live = values.live(stored, wallMs);
         if (stored != null && live == null) {

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** One multi_get: a range of one hash key, or points. */
+/** Executes one multi_get on a hash key, for either a range or a list of sort keys. */
 final class MultiGet {
     private final MultiGetRequest request;
     private final TableValues values;
@@ -40,7 +40,7 @@ final class MultiGet {
                 : limits.multiGetBytesMax();
     }
 
-    /** Reads; error and pairs of the response are filled. */
+    /** Performs the read, and returns a response with only the error and the key-value pairs set. */
     MultiGetResponse run(EngineSnapshot snapshot) {
         FilterType filter = request.getSortKeyFilterType();
         if (filter == null || request.getHashKey().bytes().length > StoredKey.HASH_KEY_BYTES_MAX) {

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** get, ttl, multi_get, batch_get, sortkey_count and scans. */
+/** Handles get, ttl, multi_get, batch_get, sortkey_count and scans. */
 final class ReadHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(ReadHandlers.class);
     private static final int ROWS_BETWEEN_LOOKS_AT_THE_CLOCK = 256;
@@ -78,18 +78,18 @@ final class ReadHandlers {
         this.latency = latency;
     }
 
-    /** Reads one reply from a replica. */
+    /** Computes the reply to one kind of read. */
     private interface Reading<Q, R> {
         R read(Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory);
 
-        /** The reply if it can be given without the disk; null if not. */
+        /** Returns the reply if it needs no disk I/O, otherwise null. */
         default @Nullable R readFromMemory(
                 Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory) {
             return null;
         }
     }
 
-    /** Reads the row of one stored key. A row that is in memory is read at once: to hand it to a pool costs more. */
+    /** Reads a single row. A cached row is read on the calling thread, which is cheaper than a handoff to the pool. */
     private interface RowReading<R> extends Reading<Blob, R> {
         R reply(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyRows memory);
 
@@ -107,9 +107,9 @@ final class ReadHandlers {
     }
 
     /**
-     * A read on its way.
+     * A read in progress.
      *
-     * @param isForeground of rows that the client named; others read as much as they like, so that their time says nothing
+     * @param isForeground a key lookup, whose latency is recorded; the latency of scans depends on their size and is not meaningful
      */
     private record Read<Q extends TBase<?, ?>, R extends TBase<?, ?>>(
             RequestKind kind,
@@ -223,7 +223,7 @@ final class ReadHandlers {
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
-        // Behind the gate: there a read waits because its app is throttled, not because the node is slow.
+        // Measure from here, so that app throttling does not count as latency of the node.
         long beganNanos = clock.nowNanos();
         if (!serves(read, read.replica().view())) {
             read.responder().fail(ErrorCode.ERR_INVALID_STATE);
@@ -239,19 +239,19 @@ final class ReadHandlers {
         }
     }
 
-    /** False if the memory alone was to be asked and could not tell: nothing is answered then. */
+    /** Returns false, without replying, if {@code fromMemory} is set and the read needs the disk. */
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> boolean perform(
             Read<Q, R> read, long beganNanos, boolean fromMemory) {
         Replica replica = read.replica();
         long onThreadNanos = fromMemory ? beganNanos : clock.nowNanos();
         ReplicaView before = replica.view();
         AppRules rules = read.gate().rules();
-        // A scan that goes on has its rows.
+        // A continued scan already has its snapshot.
         ReadableRows rows = read.rpc().equals(DataRpcs.SCAN)
                 ? replica.engine()
                 : rowsOf(replica, rules, read.header().epoch());
         if (rows == null) {
-            // Another member may have it, or this one soon.
+            // Another member may have the epoch, or this one may get it soon.
             read.responder().fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             return true;
         }
@@ -265,7 +265,8 @@ final class ReadHandlers {
             read.responder().fail(e);
             return true;
         } catch (EngineException e) {
-            // A checkpoint may have replaced the engine under the read; if it is damage, the replica finds it as well.
+            // A checkpoint may have replaced the engine during the read. Corruption is reported to the replica
+            // separately.
             LOG.warn("{}: a read failed", replica.gpid(), e);
             read.responder().fail(ErrorCode.ERR_INVALID_STATE);
             return true;
@@ -290,7 +291,7 @@ final class ReadHandlers {
             replica.requests().onRowRead(fromMemory);
         }
         ReplicaView now = replica.view();
-        // A secondary that became primary meanwhile may have been read before it had all.
+        // A secondary that has become primary meanwhile may have been read before it was up to date.
         if (before.role() == now.role() && serves(read, now)) {
             read.responder().reply(reply);
         } else {
@@ -309,13 +310,13 @@ final class ReadHandlers {
         return true;
     }
 
-    /** What stood at an epoch does not change: whoever has it may tell, with a lease or without. */
+    /** The rows of an epoch are immutable, so any replica that has them may serve them without a lease. */
     private boolean serves(Read<?, ?> read, ReplicaView view) {
         return read.header().epoch() != 0
                 || admission.serves(view, read.header().backupRequest());
     }
 
-    /** Null if they are not here. */
+    /** Returns the rows to read from, or null if this replica does not have the epoch. */
     private static @Nullable ReadableRows rowsOf(Replica replica, AppRules rules, long epoch) {
         if (epoch != 0) {
             return replica.epochs().find(epoch);

@@ -5,13 +5,13 @@ import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 
 /**
- * How far one read goes, unless the app's envs say otherwise.
+ * The limits of a single read, unless the app's envs override them.
  *
- * @param multiGetRecordsMax rows that a multi_get examines
- * @param multiGetBytesMax sort keys and values that it returns, give or take one row
- * @param scanRecordsMax rows that a batch of a scan examines
- * @param iterationMs how long a range read goes on; 0: no limit
- * @param slowQueryMs a read that takes longer is logged; 0: none
+ * @param multiGetRecordsMax maximum rows that a multi_get examines
+ * @param multiGetBytesMax maximum bytes of sort keys and values that it returns, exceeded by at most one row
+ * @param scanRecordsMax maximum rows that a scan batch examines
+ * @param iterationMs time limit of a range read; 0 for none
+ * @param slowQueryMs reads that take longer are logged; 0 disables this
  */
 public record ReadLimits(
         int multiGetRecordsMax, long multiGetBytesMax, int scanRecordsMax, long iterationMs, long slowQueryMs) {
@@ -46,7 +46,7 @@ public record ReadLimits(
             .range(0L, 1L << 50)
             .doc("A read that takes longer is logged, 0 for none; the app env replica.slow_query_threshold wins.");
 
-    /** As the options say. */
+    /** Reads the limits from the configuration. */
     public static ReadLimits of(Config config) {
         return new ReadLimits(
                 config.get(MULTI_GET_RECORDS_MAX),

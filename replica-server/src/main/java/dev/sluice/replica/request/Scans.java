@@ -23,14 +23,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans that clients have begun: each holds a snapshot and a place in it. One that nobody continued for five minutes ends; so
- * does one whose engine is no longer the replica's, and the least recently used when there are too many or they hold too much memory. Safe for use by several threads; one scan is continued by one at a time.
+ * The open client scans, each with a snapshot and a cursor. A scan is closed after five idle minutes, when its engine is replaced, or by
+ * LRU eviction if scans are too many or hold too much memory. Thread-safe; each scan is used by one thread at a time.
  */
 final class Scans implements AutoCloseable {
     private static final long IDLE_MS_MAX = 300_000;
     private static final int CONTEXTS_MAX = 10_000;
     private static final long COMPLETED = -1;
-    /** A batch ends early rather than being long under way: its client goes on with the next one. */
+    /** A slow batch is returned early, and the client continues with the next one. */
     private static final long BATCH_MS_MAX = 5_000;
 
     private static final long BATCH_BYTES_MAX = 16L << 20;
@@ -52,11 +52,11 @@ final class Scans implements AutoCloseable {
     Scans(Clock clock, ReadLimits limits) {
         this.clock = clock;
         this.limits = limits;
-        // Low half zero: the ids of two runs, or two servers, do not meet.
+        // The start time fills the upper half, so that ids of different processes do not collide.
         this.lastId = new AtomicLong((clock.wallMs() & 0x3fffffffL) << 32);
     }
 
-    /** Begins a scan of an engine's rows: as they are now, or as they were. */
+    /** Starts a scan of {@code rows}, which are the engine's current rows or those of an epoch. */
     ScanResponse open(
             Gpid gpid,
             RequestCounts counts,
@@ -122,7 +122,7 @@ final class Scans implements AutoCloseable {
         }
     }
 
-    /** Ends what nobody continues, of those partitions. */
+    /** Closes the idle scans of the matching partitions. */
     void expire(Predicate<Gpid> which) {
         for (Map.Entry<Long, Context> each : contexts.entrySet()) {
             Context context = each.getValue();
@@ -187,7 +187,7 @@ final class Scans implements AutoCloseable {
         return context;
     }
 
-    /** Whoever goes on with it finds no context and opens a new scan. */
+    /** Evicts the least recently used scan. Its client gets "not found" and opens a new scan. */
     private void endLongestUnused() {
         contexts.entrySet().stream()
                 .min(Comparator.comparingLong(each -> each.getValue().usedAtMs))
@@ -198,7 +198,7 @@ final class Scans implements AutoCloseable {
         return new ScanResponse().setAppId(gpid.appId()).setPartitionIndex(gpid.partitionIndex());
     }
 
-    /** What one call gives back. */
+    /** The rows returned by one request. */
     private static final class Batch {
         private final boolean countsOnly;
         private final ReplyRows memory;
@@ -232,7 +232,7 @@ final class Scans implements AutoCloseable {
         }
     }
 
-    /** One scan. */
+    /** The state of one open scan. */
     private static final class Context {
         private final Gpid gpid;
         private final RequestCounts counts;
@@ -289,7 +289,7 @@ final class Scans implements AutoCloseable {
             }
         }
 
-        /** What a failed scan left open would keep its engine open. */
+        /** Closes the cursor on failure, because a leaked cursor would keep the engine open. */
         private static EngineSnapshot.Cursor cursorAtStart(EngineSnapshot snapshot, KeyRange range) {
             EngineSnapshot.Cursor cursor = snapshot.cursor();
             try {
@@ -315,7 +315,7 @@ final class Scans implements AutoCloseable {
             return request.isOnlyReturnCount();
         }
 
-        /** True if more may follow. */
+        /** Fills the batch. Returns true if more rows may follow. */
         private boolean read(Batch batch, int examineMax, Deadline deadline, long wallMs) {
             LiveRows live = new LiveRows(rules.values(), wallMs, counts);
             int examined = 0;

@@ -5,7 +5,7 @@ import dev.sluice.common.HostPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs reads that took long; only so many a second, and how many more there were. Safe for use by several threads. */
+/** A rate-limited log of slow reads, which also reports the number of suppressed entries. Thread-safe. */
 final class SlowQueries {
     private static final Logger LOG = LoggerFactory.getLogger(SlowQueries.class);
     private static final int LINES_PER_SECOND_MAX = 10;
@@ -14,7 +14,7 @@ final class SlowQueries {
     private int lines;
     private long left;
 
-    /** Called for each read that took longer than the app allows. */
+    /** Called for each read above the slow query threshold. */
     void on(String taskCode, Gpid gpid, HostPort caller, long tookMs, long nowMs) {
         long unlogged = unloggedBefore(nowMs);
         if (unlogged >= 0) {
@@ -28,7 +28,7 @@ final class SlowQueries {
         }
     }
 
-    /** -1 if this one is not logged either. */
+    /** Returns the number of entries suppressed since the last logged one, or -1 if this one is suppressed too. */
     private synchronized long unloggedBefore(long nowMs) {
         long now = Math.floorDiv(nowMs, 1_000L);
         if (now != second) {

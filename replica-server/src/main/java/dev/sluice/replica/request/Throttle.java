@@ -1,6 +1,6 @@
 package dev.sluice.replica.request;
 
-/** Counts the units that one partition took in the current second. Safe for use by several threads. */
+/** Throttles one partition by counting the units used in the current second. Thread-safe. */
 final class Throttle {
     private final ThrottleLimits limits;
     private long second = Long.MIN_VALUE;
@@ -11,9 +11,9 @@ final class Throttle {
     }
 
     /**
-     * What becomes of a request.
+     * The throttling decision for a request.
      *
-     * @param rejected it is refused, after the wait
+     * @param rejected the request is rejected after the delay
      */
     record Verdict(boolean rejected, long waitMs) {
         static final Verdict PASS = new Verdict(false, 0);
@@ -23,7 +23,7 @@ final class Throttle {
         return limits;
     }
 
-    /** Takes units for a request whose client waits for {@code timeoutMs}; a refused one takes none. */
+    /** Charges a request, unless it is rejected. The delay is capped at half of the client's {@code timeoutMs}. */
     Verdict take(long wanted, long timeoutMs, long nowMs) {
         if (limits.isNone()) {
             return Verdict.PASS;

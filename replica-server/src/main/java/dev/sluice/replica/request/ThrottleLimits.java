@@ -4,17 +4,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Units per second that a partition takes, as a throttling env says: {@code 20K*delay*100,30K*reject*200}. 0 units: no limit.
+ * A partition's limits in units per second, from a throttling env such as {@code 20K*delay*100,30K*reject*200}. 0 means no limit.
  *
- * @param delayUnits above so many a request waits for {@code delayMs}
- * @param rejectUnits above so many a request is refused after {@code rejectMs}
+ * @param delayUnits above this rate, requests are delayed by {@code delayMs}
+ * @param rejectUnits above this rate, requests are rejected after {@code rejectMs}
  */
 record ThrottleLimits(long delayUnits, long delayMs, long rejectUnits, long rejectMs) {
     static final ThrottleLimits NONE = new ThrottleLimits(0, 0, 0, 0);
 
     private static final Pattern LIMIT = Pattern.compile("(\\d{1,12})([KM]?)\\*(delay|reject)\\*(\\d{1,9})");
 
-    /** The share of one partition of a table's limits; no limit where the text has none. */
+    /** Parses a table's limits and returns one partition's share. Missing parts mean no limit. */
     static ThrottleLimits parse(String text, int partitionCount) {
         ThrottleLimits limits = NONE;
         for (String part : text.split(",", -1)) {

@@ -27,9 +27,9 @@ import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import org.apache.thrift.TBase;
 
-/** Writes: admission for all of them, and those whose rows are known at once: put, remove, multi_put, multi_remove. */
+/** Admits all writes, and handles those that need no read: put, remove, multi_put and multi_remove. */
 final class WriteHandlers {
-    /** Decree in the reply to a write that never came to the log. */
+    /** The decree in the reply to a write that never reached the log. */
     static final long NO_DECREE = -1;
 
     private final Gates gates;
@@ -44,7 +44,7 @@ final class WriteHandlers {
         this.server = self.toString();
     }
 
-    /** Does one write that was admitted. */
+    /** Executes an admitted write. */
     interface Writing<Q, R> {
         void write(Replica replica, AppRules rules, Q request, Responder<R> responder);
     }
@@ -66,7 +66,7 @@ final class WriteHandlers {
                 this::multiRemove);
     }
 
-    /** Answers {@code rpc} once it is admitted. */
+    /** Registers a write handler that runs after admission and throttling. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void on(
             RpcHandlers handlers, RequestKind kind, Rpc<Q, R> rpc, ToLongFunction<Q> keyHash, Writing<Q, R> writing) {
         handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
@@ -97,7 +97,7 @@ final class WriteHandlers {
         });
     }
 
-    /** Counts the memory for the rows of a write before they are made. False if the write is too large, and was refused. */
+    /** Charges the memory for a write's rows before they are built. Returns false if the write was rejected as too large. */
     private static boolean admitsRows(Object request, RequestHeader header, Responder<?> responder) {
         WriteSize size = WriteSize.of(request);
         try {
@@ -110,7 +110,7 @@ final class WriteHandlers {
         return true;
     }
 
-    /** Hash of a stored key; of bytes that are none, whatever: no partition has them. */
+    /** Returns the partition hash of a stored key, or 0 if the key is malformed. */
     static long hashOf(Blob storedKey) {
         byte[] key = storedKey.bytes();
         return StoredKey.isValid(key) ? PartitionHash.ofStoredKey(key) : 0;

@@ -1,6 +1,6 @@
 /**
- * Answers clients: writes become rows that a primary replicates, reads run on a pool and are checked against the lease
- * after the value was read.
+ * Handles client requests. Writes become rows that the primary replicates; reads check the lease after reading the value. Read {@link
+ * dev.sluice.replica.request.ClientHandlers} first.
  */
 @NullMarked
 package dev.sluice.replica.request;

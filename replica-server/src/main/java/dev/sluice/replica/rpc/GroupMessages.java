@@ -21,7 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a group's messages are on the wire. */
+/** Converts replication messages to and from their Thrift form. */
 public final class GroupMessages {
     private GroupMessages() {}
 
@@ -37,7 +37,7 @@ public final class GroupMessages {
                 .setFirstOfBallot(prepare.firstOfBallot());
     }
 
-    /** {@link IllegalArgumentException} if it names no primary, or its mutations are none or do not follow each other. */
+    /** Decodes a prepare. Throws {@link IllegalArgumentException} if the primary is missing or mutations are invalid or not consecutive. */
     public static Prepare prepare(PrepareRequest request) {
         return new Prepare(
                 0,
@@ -95,7 +95,7 @@ public final class GroupMessages {
                 .setStagedLoadId(stagedLoadId);
     }
 
-    /** {@link IllegalArgumentException} if it names no learner. */
+    /** Decodes a learn request. Throws {@link IllegalArgumentException} if the learner is missing. */
     public static LearnAsk ask(LearnRequest request) {
         return new LearnAsk(
                 Wire.hostPort(request.getLearner()),

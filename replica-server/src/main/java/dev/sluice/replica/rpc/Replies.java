@@ -7,17 +7,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Brings replies from network threads to the loop that waits for them, and sees to it that those who wait elsewhere get one. */
+/** Helpers that move RPC replies to an event loop, and ensure that a failed handler still replies. */
 public final class Replies {
     private Replies() {}
 
-    /** Exactly one of the two arguments of {@code heard} is there. */
+    /** Runs {@code heard} on the loop with either the reply or the failure. */
     public static <R> void hear(
             CompletableFuture<R> reply, EventLoop loop, BiConsumer<@Nullable R, @Nullable Throwable> heard) {
         var unused = reply.whenComplete((answer, lost) -> loop.execute(() -> heard.accept(answer, lost)));
     }
 
-    /** The task; if it throws, whoever waits for {@code responder} is answered {@code ERR_UNKNOWN}, and it throws on. */
+    /** Wraps a task so that an exception fails {@code responder} with {@code ERR_UNKNOWN} before it is rethrown. */
     public static Runnable guarded(Responder<?> responder, Runnable task) {
         return () -> {
             try {

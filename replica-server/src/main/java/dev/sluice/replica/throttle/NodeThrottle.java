@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transfer throttle of a node: the one budget of bytes per second that its loads and its learning draw from. It hears how
- * long reads of clients take, and several times a second asks {@link AdaptiveLimit} what that means for the budget.
+ * The transfer throttle of a node: one byte rate budget shared by loads and learning. It records client read latencies, and several times a
+ * second lets {@link AdaptiveLimit} adjust the budget.
  *
- * <p>Safe for use by any thread. Does nothing by itself before {@link #start}; only the options' limit holds then.
+ * <p>Thread-safe. Until {@link #start}, only the configured limit applies.
  */
 public final class NodeThrottle {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThrottle.class);
@@ -43,12 +43,12 @@ public final class NodeThrottle {
 
     private volatile ThrottleState state;
 
-    /** A throttle with the options of {@link ThrottleOptions}, whose changes count at once. */
+    /** Creates a throttle configured by {@link ThrottleOptions}. Option changes take effect immediately. */
     public NodeThrottle(Config config, Clock clock) {
         this(config, clock, Turns.ANY_TIME);
     }
 
-    /** @param besideReads in which loads compute as long as clients read */
+    /** Creates a throttle in which {@code besideReads} limits the CPU-heavy work of loads while clients read. */
     public NodeThrottle(Config config, Clock clock, Turns besideReads) {
         this.besideReads = besideReads;
         this.config = config;
@@ -63,23 +63,23 @@ public final class NodeThrottle {
         config.onChange(ThrottleOptions.QUIET_MICROS, value -> configure());
     }
 
-    /** Whoever transfers takes its bytes from here before it does. */
+    /** The budget from which every transfer must acquire its bytes in advance. */
     public TransferThrottle budget() {
         return budget;
     }
 
-    /** Hears how long each read of a client took that others wait for; takes no lock. */
+    /** The lock-free recorder for the latency of foreground client reads. */
     public LatencyMeter reads() {
         return (amount, unit) ->
                 reads.recordValue(Math.min(AdaptiveLimit.READ_MICROS_MAX, Math.max(0, unit.toMicros(amount))));
     }
 
-    /** How it stands. */
+    /** The current limit and its reason. */
     public ThrottleState state() {
         return state;
     }
 
-    /** Looks at the reads again and again, on that loop, until it is closed. */
+    /** Starts adjusting the limit periodically, until the loop is closed. */
     public void start(EventLoop loop) {
         loop.schedule(AdaptiveLimit.TICK_MS, () -> {
             tick();
@@ -126,7 +126,7 @@ public final class NodeThrottle {
                 config.get(ThrottleOptions.QUIET_MICROS));
     }
 
-    /** Adds the commands that show how it stands, and that read and set its options at run time. */
+    /** Registers the commands that show the throttle's state, and that read and set its options at run time. */
     public void registerCommands(RemoteCommands commands) {
         commands.registerNumber(ThrottleOptions.BYTES_PER_SECOND_COMMAND, config, ThrottleOptions.BYTES_PER_SECOND_MAX);
         commands.registerBoolean(ThrottleOptions.ADAPTIVE_COMMAND, config, ThrottleOptions.ADAPTIVE);
@@ -152,7 +152,7 @@ public final class NodeThrottle {
         return fields;
     }
 
-    /** Adds its meters. */
+    /** Registers the throttle's metrics. */
     public void registerMeters(Metrics metrics) {
         metrics.gauge(
                 "bulk_load_bytes_per_second_max",

@@ -5,7 +5,7 @@ import dev.sluice.common.config.Options;
 
 /** The options of the transfer throttle of a replica server; all can be changed at run time. */
 public final class ThrottleOptions {
-    /** Rate of the node. */
+    /** The node's maximum transfer rate. */
     public static final Option<Long> BYTES_PER_SECOND_MAX = Options.longInteger(
                     "replication", "bulk_load_bytes_per_second_max")
             .defaultValue(0L)
@@ -13,20 +13,20 @@ public final class ThrottleOptions {
             .doc("Bytes per second that this node transfers for loads and as a learner, together; 0 is no limit.")
             .mutable();
 
-    /** Whether it gives way to reads. */
+    /** Whether transfers back off when client reads slow down. */
     public static final Option<Boolean> ADAPTIVE = Options.bool("replication", "transfer_throttle_adaptive")
             .defaultValue(true)
             .doc("Transfers give way, down to a floor, while reads of clients are slower than without transfers.")
             .mutable();
 
-    /** Where giving way ends. */
+    /** The minimum rate while backing off. */
     public static final Option<Long> FLOOR = Options.bytes("replication", "transfer_throttle_floor_bytes_per_second")
             .defaultValue(16L << 20)
             .range(1L << 20, 1L << 40)
             .doc("Transfers that give way keep so many bytes per second, so that every load ends.")
             .mutable();
 
-    /** When reads are slow. */
+    /** The threshold above which reads count as slow. */
     public static final Option<Integer> SLOW_PERCENT = Options.integer(
                     "replication", "transfer_throttle_read_p99_percent")
             .defaultValue(150)
@@ -34,7 +34,7 @@ public final class ThrottleOptions {
             .doc("Reads are slow when their p99 is above so many percent of the p99 without transfers.")
             .mutable();
 
-    /** The quiet p99 of a node that never was quiet. */
+    /** The baseline read p99 that is assumed until it has been measured without transfers. */
     public static final Option<Long> QUIET_MICROS = Options.longInteger(
                     "replication", "transfer_throttle_quiet_read_p99_us")
             .defaultValue(2_000L)
@@ -57,7 +57,7 @@ public final class ThrottleOptions {
     /** The remote command that reads and sets {@link #QUIET_MICROS}. */
     public static final String QUIET_MICROS_COMMAND = "replica.transfer-throttle-quiet-read-p99-us";
 
-    /** The remote command that shows how the throttle stands. */
+    /** The remote command that shows the throttle's state. */
     public static final String QUERY_COMMAND = "replica.query-transfer-throttle";
 
     private ThrottleOptions() {}

@@ -1,6 +1,4 @@
-/**
- * What this node's transfers may take, loads and learning together: the one owner of that budget.
- */
+/** The transfer rate budget that a node's loads and learning share. Read {@link dev.sluice.replica.throttle.NodeThrottle} first. */
 @NullMarked
 package dev.sluice.replica.throttle;
 

@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** What clients asked of one replica. Counting is safe for use by several threads. */
+/** The client request counters of one replica. Counting is thread-safe. */
 public final class RequestCounts {
-    /** Tools that show rates expect those of about so long. */
+    /** The interval over which monitoring tools expect rates. */
     private static final long INTERVAL_MS = 10_000;
-    /** A request costs one unit for so many bytes that it moves, and at least one. */
+    /** The size of a capacity unit. Each request costs at least one unit. */
     private static final long UNIT_BYTES = 4096;
 
     private final Map<RequestKind, Tally> requests = tallies();
@@ -26,12 +26,12 @@ public final class RequestCounts {
     private final Tally rejectedWrites = new Tally();
     private long intervalBeganMs;
 
-    /** @param nowMs of the clock that {@link #onTick} will be told */
+    /** Creates the counters; {@code nowMs} must come from the same clock as for {@link #onTick}. */
     public RequestCounts(long nowMs) {
         this.intervalBeganMs = nowMs;
     }
 
-    /** Complete, so that threads only read it. */
+    /** Fully populated up front, so that threads only read the map. */
     private static Map<RequestKind, Tally> tallies() {
         Map<RequestKind, Tally> all = new EnumMap<>(RequestKind.class);
         for (RequestKind kind : RequestKind.values()) {
@@ -55,12 +55,12 @@ public final class RequestCounts {
         writeUnits.add(units(bytesWritten));
     }
 
-    /** A read took longer than its app allows. */
+    /** Counts a read above the slow query threshold. */
     public void onSlowRead() {
         slowReads.add(1);
     }
 
-    /** One row was looked for. */
+    /** Counts a single-row lookup. */
     public void onRowRead(boolean isFromMemory) {
         rowReads.add(1);
         if (isFromMemory) {
@@ -68,27 +68,27 @@ public final class RequestCounts {
         }
     }
 
-    /** A read met a row that has expired. */
+    /** Counts an expired row that a read skipped. */
     public void onExpiredRow() {
         expiredRows.add(1);
     }
 
-    /** A read left a row out, since its keys are not those that were asked for. */
+    /** Counts a row that a read's key filter excluded. */
     public void onFilteredRow() {
         filteredRows.add(1);
     }
 
-    /** A write waits, since its app writes more than it may. */
+    /** Counts a write delayed by throttling. */
     public void onDelayedWrite() {
         delayedWrites.add(1);
     }
 
-    /** A write is refused, since its app writes more than it may. */
+    /** Counts a write rejected by throttling. */
     public void onRejectedWrite() {
         rejectedWrites.add(1);
     }
 
-    /** Called every so often, by one caller at a time. */
+    /** Updates the rates. Called periodically, by one thread at a time. */
     public void onTick(long nowMs) {
         long tookMs = nowMs - intervalBeganMs;
         if (tookMs >= INTERVAL_MS) {
@@ -116,7 +116,7 @@ public final class RequestCounts {
         return Objects.requireNonNull(requests.get(kind));
     }
 
-    /** Of the values that were read, or of the requests that brought some. */
+    /** The bytes returned by reads, or the request bytes of writes. */
     public Tally bytes(RequestKind kind) {
         return Objects.requireNonNull(bytes.get(kind));
     }

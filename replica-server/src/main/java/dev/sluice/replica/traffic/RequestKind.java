@@ -2,7 +2,7 @@ package dev.sluice.replica.traffic;
 
 import java.util.Locale;
 
-/** What clients may ask of a replica, as Pegasus tells it apart in what it counts. */
+/** The kinds of client request that Pegasus' metrics distinguish. */
 public enum RequestKind {
     GET,
     MULTI_GET,
@@ -16,12 +16,12 @@ public enum RequestKind {
     CHECK_AND_SET,
     CHECK_AND_MUTATE;
 
-    /** {@code multi_get}. */
+    /** The name used in metrics, such as {@code multi_get}. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** False for what names rows, but neither brings nor gets any. */
+    /** False for the requests that transfer only keys, and so have no byte metric. */
     public boolean hasBytes() {
         return this != REMOVE && this != MULTI_REMOVE && this != INCR;
     }

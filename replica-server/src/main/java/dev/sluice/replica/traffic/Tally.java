@@ -2,7 +2,7 @@ package dev.sluice.replica.traffic;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** A number that only grows, and how fast it grew lately. Counting is safe for use by several threads, and takes no lock. */
+/** A monotonic counter with its recent rate. Counting is thread-safe and lock-free. */
 public final class Tally {
     private final LongAdder total = new LongAdder();
     private long before;
@@ -13,7 +13,7 @@ public final class Tally {
         total.add(count);
     }
 
-    /** Ends an interval that took so long; one caller at a time. */
+    /** Ends an interval of the given length. Called by one thread at a time. */
     void endInterval(double seconds) {
         long now = total.sum();
         recent = now - before;
@@ -25,12 +25,12 @@ public final class Tally {
         return total.sum();
     }
 
-    /** In the last interval that has ended. */
+    /** The count in the last completed interval. */
     public long recent() {
         return recent;
     }
 
-    /** Over the last interval that has ended. */
+    /** The rate in the last completed interval. */
     public double perSecond() {
         return perSecond;
     }

@@ -1,4 +1,4 @@
-/** What clients ask of a replica, counted: since its start, and over the last seconds. */
+/** Per-replica request counters and rates. Read {@link dev.sluice.replica.traffic.RequestCounts} first. */
 @NullMarked
 package dev.sluice.replica.traffic;
 

@@ -21,12 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes rows whose time is over from a member's engine, in the background: walks over the rows a little at a time, and
- * removes what it found between two mutations, if it is still expired then.
+ * Removes expired rows from a member's engine in the background. It scans in small steps, and removes the rows between two mutations if
+ * they are still expired.
  *
- * <p>Every member does so for itself. Nobody sees an expired row, so nothing is replicated; a row stays some time longer than
- * its time, so that clocks which differ a little do not matter. The walk uses the {@link AgreedClock}, pauses while the clocks
- * disagree, and resumes after a restart.
+ * <p>Each member does this independently: expired rows are invisible, so nothing is replicated. Rows are kept for a grace period after they
+ * expire, to tolerate clock skew. The scan uses the {@link AgreedClock}, pauses while the clocks disagree, and resumes after a restart.
  */
 final class ExpiredRows {
     private static final Logger LOG = LoggerFactory.getLogger(ExpiredRows.class);
@@ -60,8 +59,8 @@ final class ExpiredRows {
     private volatile boolean closed;
     private long removed;
 
-    /** @param next where to go on; null: the end was reached */
-    @SuppressWarnings("ArrayRecordComponent") // a key is compared nowhere
+    /** The result of one step. {@code next} is the key to resume at, or null at the end. */
+    @SuppressWarnings("ArrayRecordComponent") // keys are never compared
     private record Found(List<byte[]> expired, int rows, byte @Nullable [] next) {}
 
     ExpiredRows(
@@ -87,7 +86,7 @@ final class ExpiredRows {
         this.saveAtMs = loop.nowMs() + FIRST_SAVE_MS;
     }
 
-    /** @param allowsBehind the engine of such an app keeps the key of an expired row, and removes only the value */
+    /** Advances the scan. With {@code allowsBehind}, the engine keeps the key of an expired row and removes only its data. */
     void onTick(RoleName role, boolean allowsBehind) {
         keepsKeys = allowsBehind;
         isMember = role == RoleName.PRIMARY || role == RoleName.SECONDARY;
@@ -202,7 +201,7 @@ final class ExpiredRows {
         }
     }
 
-    /** Removals are in no log, so nothing else flushes them in an app without writes. The position is saved only behind them. */
+    /** Flushes the removals, then saves the position. Removals are not logged, so nothing else flushes them in an app without writes. */
     private void save(Engine engine, byte[] resumeAt) {
         working = true;
         saveAtMs = loop.nowMs() + SAVE_MS;

@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drops generations of a replica that are not current: those beyond the number that is kept, least recently served first, and those that have
- * been kept long enough. The time counts on the {@link AgreedClock} from when this replica first saw that they are not current, and
- * survives restarts. Belongs to the replica's event loop; the engine works on the maintenance pool.
+ * Drops the replaced generations of a replica that exceed the retention count (least recently served first) or the retention time. The time
+ * is measured on the {@link AgreedClock} from when this replica first saw the generation replaced, and survives restarts. Confined to the
+ * replica's event loop; engine calls that block run on the maintenance pool.
  */
 final class KeptGenerations {
     private static final Logger LOG = LoggerFactory.getLogger(KeptGenerations.class);
     private static final long INTERVAL_MS = 1_000;
 
-    /** Envs of an app that go before the server's options. */
+    /** App envs that override the server's options. */
     static final String COUNT_ENV = "replica.bulk_load_generations_kept";
 
     static final String SECONDS_ENV = "replica.bulk_load_generation_kept_seconds";
@@ -61,7 +61,7 @@ final class KeptGenerations {
         this.settings = settings;
     }
 
-    /** @param envs of the app */
+    /** Applies the retention policy, given the app's envs. */
     void onTick(Engine engine, Map<String, String> envs) {
         if (working || loop.nowMs() < nextAtMs) {
             return;
@@ -99,7 +99,7 @@ final class KeptGenerations {
         return Math.max(id, order.replacedBy(id));
     }
 
-    /** Runs the task on the maintenance pool, and then takes over the saved times. */
+    /** Runs the task on the maintenance pool, then reloads the saved times. */
     private void work(Runnable task) {
         working = true;
         maintenance.execute(() -> {
@@ -152,14 +152,14 @@ final class KeptGenerations {
             Long sinceMs = times.get(timeKey(order, id));
             boolean isOld = sinceMs != null && agreedMs.isPresent() && agreedMs.getAsLong() - sinceMs >= keptMs;
             if (isOld || !order.wasServed(id)) {
-                // Older generations go with it: a rollback takes the most recently served one for the previous one.
+                // Drop older generations too, or a rollback would mistake one of them for the previous generation.
                 count = index + 1;
             }
         }
         return others.subList(0, count);
     }
 
-    /** An env that is no number is as good as none: it was checked when it was set. */
+    /** An env that is not a number counts as absent. Values are validated when they are set. */
     private static long number(Map<String, String> envs, String name, long otherwise) {
         String text = envs.get(name);
         return text != null && text.matches("\\d{1,9}") ? Long.parseLong(text) : otherwise;

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 
 /**
- * What the scrubs of a server share: one replica reads at a time, at a limited rate, and requested scrubs go before periodic ones.
- * Keeps the results of requested scrubs, because a corrupt replica is replaced before the operator asks. Thread-safe.
+ * Coordinates the scrubs of a server: one replica reads at a time, at a limited rate, and requested scrubs precede periodic ones. Keeps the
+ * results of requested scrubs, because a corrupt replica is replaced before the operator asks. Thread-safe.
  */
 public final class NodeScrubs {
     private static final int RESULTS_MAX = 65_536;
@@ -28,7 +28,7 @@ public final class NodeScrubs {
     private long bytesRead;
     private long completed;
 
-    /** How a requested scrub stands. */
+    /** The state of a requested scrub. */
     public enum State {
         RUNNING,
         INTACT,
@@ -40,8 +40,10 @@ public final class NodeScrubs {
     public record Result(State state, String message) {}
 
     /**
+     * Creates the coordinator.
+     *
      * @param intervalMs from the end of a replica's scrub to its next; 0 for no periodic scrubs
-     * @param throttle lets bytes pass and returns 0, or returns the milliseconds to wait before asking again
+     * @param throttle acquires bytes and returns 0, or returns the milliseconds to wait before asking again
      */
     public NodeScrubs(Clock clock, long intervalMs, long bytesPerSecondMax, IntToLongFunction throttle) {
         this.clock = clock;
@@ -59,12 +61,12 @@ public final class NodeScrubs {
         return bytesRead;
     }
 
-    /** Scrubs of replicas that found nothing wrong. */
+    /** The number of scrubs that found no corruption. */
     public synchronized long completed() {
         return completed;
     }
 
-    /** Of the last requested scrub of each replica of an app. */
+    /** The result of the last requested scrub of each of the app's replicas. */
     public synchronized SortedMap<Gpid, Result> results(int appId) {
         SortedMap<Gpid, Result> ofApp = new TreeMap<>(results);
         ofApp.keySet().removeIf(gpid -> gpid.appId() != appId);

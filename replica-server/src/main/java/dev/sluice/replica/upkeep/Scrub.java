@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides when a member is scrubbed, paces the {@link ScrubPass}, and records its progress. Belongs to the replica's loop. */
+/** Schedules the scrubs of a member, paces the {@link ScrubPass}, and records its progress. Confined to the replica's event loop. */
 public final class Scrub {
     private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
     /** Delay of a replica's first scrub, and of the retry after a failure. */
@@ -76,12 +76,12 @@ public final class Scrub {
         this.saveAtMs = openedAtMs;
     }
 
-    /** Wall-clock time at which the last scrub completed; 0 if none has. Any thread. */
+    /** Wall-clock time at which the last scrub completed; 0 if none has. Thread-safe. */
     public long completedMs() {
         return progress.completedMs();
     }
 
-    /** Time since the last completed scrub; without one, since the first began or the replica was opened. Any thread. */
+    /** Time since the last completed scrub; without one, since the first began or the replica was opened. Thread-safe. */
     public long ageMs() {
         ScrubProgress now = progress;
         long sinceMs = now.completedMs() == 0 ? now.dueSinceMs() : now.completedMs();

@@ -37,7 +37,7 @@ final class ScrubPass {
     private long nextDecree;
     private @Nullable ByteBuffer chunk;
 
-    /** @param verifiedFile the pass resumes behind the file of that number */
+    /** Creates a pass that resumes after the file with the number {@code verifiedFile}. */
     ScrubPass(FileSystem files, Engine engine, MutationLog log, long verifiedFile) {
         this.files = files;
         this.engine = engine;

@@ -22,7 +22,7 @@ record ScrubProgress(long completedMs, long dueSinceMs, long verifiedFile) {
     static final ScrubProgress NONE = new ScrubProgress(0, 0, 0);
     private static final Logger LOG = LoggerFactory.getLogger(ScrubProgress.class);
 
-    /** An unfinished scrub that has come so far. */
+    /** The progress of an unfinished scrub that has verified up to this file. */
     ScrubProgress at(long file, long wallMs) {
         return new ScrubProgress(completedMs, dueSinceMs == 0 ? wallMs : dueSinceMs, file);
     }

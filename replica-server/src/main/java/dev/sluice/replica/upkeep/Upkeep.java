@@ -21,8 +21,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is done with the rows of a replica beside reading and writing them: expired ones and old generations go, operators ask for
- * compactions, the leader for checkpoints of the app. Belongs to the replica's loop.
+ * Runs the background work of a replica: removal of expired rows and old generations, compactions, scrubs and app checkpoints. Confined to
+ * the replica's event loop.
  */
 public final class Upkeep {
     private static final long DAMAGE_CHECK_MS = 1_000;
@@ -42,8 +42,10 @@ public final class Upkeep {
     private long damageCheckAtMs;
 
     /**
+     * Creates the background tasks.
+     *
      * @param rollsBack true while a rollback may need a kept generation
-     * @param onNews hears that there is something new to report
+     * @param onNews called when there is something new to report
      */
     public Upkeep(
             UpkeepServices services,
@@ -101,14 +103,14 @@ public final class Upkeep {
         return save;
     }
 
-    /** What the leader wants of a checkpoint of the app; null if nothing. */
+    /** Handles the leader's order for an app checkpoint; null if there is none. */
     public void onSaveOrder(RoleName role, @Nullable SaveOrder wanted) {
         save.onOrder(isMember(role) ? wanted : null, history.prepared());
     }
 
     public void onTick(RoleName role, @Nullable AppDescription app) {
         boolean isPublishing = applier.isPublishing();
-        // What the envs of the app decide waits until the meta server has told them.
+        // Work that depends on the app's envs waits for the first directive.
         if (app != null && !slot.isVacant() && !isPublishing) {
             if (!rollsBack.getAsBoolean()) {
                 keptGenerations.onTick(slot.engine(), app.getEnvs());

@@ -18,14 +18,14 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Rows and what is known of them, at one moment. The maps are never changed once they stand in a state.
+ * An immutable state of the in-memory engine. Its maps are never modified.
  *
- * @param epoch the last that ended
- * @param generation that the rows are of
+ * @param epoch the last ended epoch
+ * @param generation the current generation
  * @param writes rows written since it became current
  * @param rows stored values by stored key
  * @param kept the rows of the other generations, by id
- * @param compaction the last that was noted
+ * @param compaction the last recorded manual compaction
  */
 record EngineState(
         long decree,
@@ -45,10 +45,10 @@ record EngineState(
         return new EngineState(0, 0, 0, 0, 0, newRows(), new TreeMap<>(), ServingOrder.EMPTY, CompactionMark.NONE);
     }
 
-    /** Stands for a row that was removed where rows may come from behind later. */
+    /** Marks a deleted row in an engine that allows loads of mode {@code behind}. */
     static final byte[] TOMBSTONE = new byte[0];
 
-    /** Without what was removed. */
+    /** Returns the rows without tombstones. */
     static NavigableMap<byte[], byte[]> visible(NavigableMap<byte[], byte[]> rows) {
         if (rows.values().stream().noneMatch(EngineState::isTombstone)) {
             return rows;
@@ -63,11 +63,11 @@ record EngineState(
     }
 
     static boolean isTombstone(byte[] value) {
-        // A stored value has a header.
+        // A real value is never empty, because it has a header.
         return value.length == 0;
     }
 
-    /** Rows that come from behind: what is there wins, tombstones too, expired rows not. */
+    /** Applies a load of mode {@code behind}: existing rows and tombstones win, but expired rows do not. */
     EngineState behind(Collection<RowChange> loaded, int expiryNow) {
         NavigableMap<byte[], byte[]> changed = newRows();
         changed.putAll(rows);
@@ -87,7 +87,7 @@ record EngineState(
         return with(newDecree, changes, false);
     }
 
-    /** @param keepsTombstones whether a removal is remembered */
+    /** Applies changes; with {@code keepsTombstones}, a delete leaves a tombstone. */
     EngineState with(long newDecree, Collection<RowChange> changes, boolean keepsTombstones) {
         if (changes.isEmpty()) {
             return new EngineState(
@@ -135,7 +135,7 @@ record EngineState(
                 decree, publishedLoadId, epoch, generation, counts ? writes + count : 0, rows, kept, order, compaction);
     }
 
-    /** Another generation is current, and this one kept. */
+    /** Switches to another generation and keeps the current one. */
     EngineState switchedTo(Publish publish, long id, NavigableMap<byte[], byte[]> newRows) {
         if (id == generation) {
             return this;
@@ -161,7 +161,7 @@ record EngineState(
         return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, others, order, compaction);
     }
 
-    /** What stands in the directory; empty if nothing does. */
+    /** Loads the state from the directory; the empty state if there is none. */
     static EngineState load(FileSystem files, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         if (!files.exists(path)) {
@@ -194,7 +194,7 @@ record EngineState(
         return new EngineState(decree, loadId, epoch, generation, writes, rows, kept, order, compaction);
     }
 
-    /** Makes this what stands in the directory, and durable; at once or not at all. */
+    /** Saves the state to the directory, atomically and durably. */
     void save(FileSystem files, Path directory) throws IOException {
         int size = HEADER_BYTES + size(rows);
         for (var other : kept.values()) {

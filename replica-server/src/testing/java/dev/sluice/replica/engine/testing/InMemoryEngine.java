@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The twin of the RocksDB engine. Like that one it loses in a crash what was not flushed, and keeps an ingest at once: rows
- * in the durable state, under a decree and a token that are older. It flushes before an ingest only what lies inside the
- * range of a staged file. An ingested file stays linked beside the state, and is known there by being the same file.
+ * A test double of the RocksDB engine with the same crash behavior: unflushed data is lost, but an ingest is durable immediately, ahead of
+ * the decree and the published load id. It flushes before an ingest only if unflushed keys overlap a staged file. Ingested files are
+ * hard-linked into its directory and recognized by file identity.
  */
 final class InMemoryEngine implements Engine {
     private static final String INGESTED = "ingested";
@@ -115,7 +115,7 @@ final class InMemoryEngine implements Engine {
             byte @Nullable [] value = get(key);
             boolean isShort = allowsBehind && value != null && value.length <= StoredValue.HEADER_BYTES;
             if (value != null && StoredValue.hasExpired(value, expiryNow) && !isShort) {
-                // What may come from behind is to win over an expired row, and not over a removed one.
+                // Keep the header: unlike a deleted row, an expired row may be overwritten by a behind load.
                 byte[] left = allowsBehind ? Arrays.copyOf(value, StoredValue.HEADER_BYTES) : null;
                 removals.add(new RowChange(key, left));
                 unflushedKeys.add(key);
@@ -202,7 +202,7 @@ final class InMemoryEngine implements Engine {
             makeDurable();
         }
         current = current.without(id);
-        // At once, and alone: a column family is dropped like that.
+        // Like dropping a column family, this is durable immediately and flushes nothing else.
         save(durable.without(id));
         return true;
     }
@@ -217,7 +217,7 @@ final class InMemoryEngine implements Engine {
         return value == null || EngineState.isTombstone(value) ? null : value;
     }
 
-    /** Like one whose cache holds what was not flushed. */
+    /** Simulates a cache that holds only the unflushed rows. */
     @Override
     public synchronized byte @Nullable [] getFromMemory(byte[] key) {
         return unflushedKeys.contains(key) ? get(key) : NOT_IN_MEMORY;
@@ -279,7 +279,7 @@ final class InMemoryEngine implements Engine {
         return Optional.empty();
     }
 
-    /** Nothing lies in levels here. */
+    /** Only flushes, since this engine has no levels. */
     @Override
     public synchronized void compact(int targetLevel, boolean rewritesLast) {
         requireOpen();
@@ -370,7 +370,7 @@ final class InMemoryEngine implements Engine {
         return rows;
     }
 
-    /** Nothing of a hidden generation outlives a crash. */
+    /** Fills a hidden generation, which does not survive a crash. */
     private NavigableMap<byte[], byte[]> fill(Publish publish, List<Path> staged) {
         if (hiddenLoadId == publish.loadId() && hiddenFiles.equals(staged)) {
             return hiddenRows;
@@ -442,7 +442,7 @@ final class InMemoryEngine implements Engine {
         return false;
     }
 
-    /** After the rows: a crash between ingests once more, which a merge does not mind. */
+    /** Called after the rows are saved. A crash in between repeats the ingest, which is harmless for a merge. */
     private void link(List<Path> staged, Path ingested) throws IOException {
         files.deleteTree(ingested);
         files.createDirectories(ingested);

@@ -10,8 +10,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Opens in-memory engines, whose durable state is a file in a {@link FileSystem}: crash that, make a new factory, and open
- * again.
+ * Opens in-memory engines whose durable state is a file in a {@link FileSystem}. To simulate a crash, crash the file system and reopen the
+ * engine with a new factory.
  */
 public final class InMemoryEngineFactory implements EngineFactory {
     static final String CORRUPTION_MARK = "corrupt";
@@ -34,7 +34,7 @@ public final class InMemoryEngineFactory implements EngineFactory {
         CHECKPOINT_WRITTEN
     }
 
-    /** Told of every step; what it throws comes out of the engine. */
+    /** Called at every step. An exception that it throws propagates out of the engine. */
     @FunctionalInterface
     public interface CrashPoint {
         void reached(Step step);
@@ -63,7 +63,7 @@ public final class InMemoryEngineFactory implements EngineFactory {
         return files.exists(engineDirectory.resolve(CORRUPTION_MARK));
     }
 
-    /** Tells of the steps of all engines from now on. */
+    /** Sets the crash point for all engines of this factory. */
     public synchronized void setCrashPoint(CrashPoint newCrashPoint) {
         crashPoint = newCrashPoint;
     }

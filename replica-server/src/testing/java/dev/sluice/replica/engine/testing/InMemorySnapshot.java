@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** A view of rows that nobody changes. It and its cursors count as users until closed, as the native ones do. */
+/** An immutable view of rows. Like their native counterparts, it and its cursors keep the engine open until they are closed. */
 final class InMemorySnapshot implements EngineSnapshot {
     private final NavigableMap<byte[], byte[]> entries;
     private final NavigableMap<byte[], byte[]> visible;
@@ -17,7 +17,7 @@ final class InMemorySnapshot implements EngineSnapshot {
     private int users = 1;
     private boolean closed;
 
-    /** @param leave runs once: after this and its last cursor were closed */
+    /** Creates the snapshot; {@code leave} runs once, after it and its last cursor are closed. */
     InMemorySnapshot(NavigableMap<byte[], byte[]> entries, Runnable leave, Runnable requireIntact) {
         this.entries = entries;
         this.visible = EngineState.visible(entries);

@@ -1,5 +1,6 @@
 /**
- * A twin of the engine, on the file system that it is given.
+ * An in-memory engine for tests and simulations, persisted to a given file system. Read {@link
+ * dev.sluice.replica.engine.testing.InMemoryEngineFactory} first.
  */
 @NullMarked
 package dev.sluice.replica.engine.testing;
