@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A meta leader that says what the test wants. */
+/** A meta leader scripted by the test. */
 final class FakeMeta implements AutoCloseable {
     private static final Map<String, String> ENVS = Map.of("default_ttl", "0", "business.info", "shop");
 
@@ -42,7 +42,7 @@ final class FakeMeta implements AutoCloseable {
     private final Map<Gpid, PartitionDirective> wanted = new ConcurrentHashMap<>();
     final Set<Gpid> removed = ConcurrentHashMap.newKeySet();
     volatile boolean answersBeats = true;
-    /** Members that a write needs. */
+    /** Minimum number of members for a write. */
     volatile int minReplicaCount = 2;
 
     FakeMeta() {
@@ -58,7 +58,7 @@ final class FakeMeta implements AutoCloseable {
         return server.address();
     }
 
-    /** Says who has a partition, to all nodes, now and when they register. */
+    /** Sends a partition's configuration to all nodes, now and when they register. */
     void configure(
             Gpid gpid, long ballot, @Nullable HostPort primary, List<HostPort> secondaries, List<HostPort> learners) {
         PartitionDirective directive = new PartitionDirective()
@@ -105,7 +105,7 @@ final class FakeMeta implements AutoCloseable {
         return incarnations.getOrDefault(node, 0L);
     }
 
-    /** What a node said last of its disks. */
+    /** The node's latest disk report. */
     List<DiskReport> disks(HostPort node) {
         return disks.getOrDefault(node, List.of());
     }

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replica servers on the network, with a meta leader that says what the test wants. */
+/** Tests replica servers over the network, with a scripted meta leader. */
 class ReplicaServerTest {
     private static final Gpid GPID = new Gpid(1, 0);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -268,7 +268,7 @@ class ReplicaServerTest {
         assertSameRowsEverywhere(32, 0, 1, 2);
     }
 
-    /** What is replicated are results: whoever becomes primary, and whoever replays its log, adds nothing again. */
+    /** Results are replicated rather than operations, so neither a failover nor a log replay repeats an increment. */
     @Test
     void eachIncrementCountsOnceThroughMovesOfThePrimaryAndRestarts() throws Exception {
         List<CompletableFuture<IncrResponse>> asked = new ArrayList<>();
@@ -299,7 +299,8 @@ class ReplicaServerTest {
             try {
                 sums.add(each.join().getNewValue());
             } catch (CompletionException e) {
-                // Refused before it was evaluated, or silence: the client does not know, and is not told to try again.
+                // Either rejected before evaluation, or timed out with an unknown outcome and no error that invites a
+                // retry.
                 boolean refused =
                         e.getCause() instanceof RpcException why && why.error() == ErrorCode.ERR_INVALID_STATE;
                 unknown += refused ? 0 : 1;
@@ -400,7 +401,7 @@ class ReplicaServerTest {
                 .text();
     }
 
-    /** Of the one replica on that server. */
+    /** The decrees of the only replica on that server. */
     private JsonNode progress(int index) throws IOException {
         String answer = command(index, "replica.query-progress", "1.0");
         return JSON.readTree(answer.substring(answer.indexOf('{')));
@@ -486,7 +487,7 @@ class ReplicaServerTest {
                 .join();
     }
 
-    /** B.2: by a scan of each engine, not through the primary. */
+    /** B.2: compares by scanning each engine, not through the primary. */
     private void assertSameRowsEverywhere(int rows, Integer... indexes) {
         eventually().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
             List<String> digests = new ArrayList<>();

@@ -170,7 +170,7 @@ class SeveralDisksTest {
         }
     }
 
-    /** Work for a disk that does not answer fills every queue that only it has, and no other. */
+    /** Work for a hung disk fills only that disk's queues. */
     @Test
     void aDiskThatHangsHoldsUpNobodyButItsOwnReplicas() throws Exception {
         HangingFiles disks = new HangingFiles(new LocalFileSystem());
@@ -216,7 +216,7 @@ class SeveralDisksTest {
         }
     }
 
-    /** Partitions of which the node is the primary, and keeps the replica there. */
+    /** The partitions whose primary is on that disk of the node. */
     private List<Gpid> onDisk(HostPort node, String tag) {
         return ask(node, AdminRpcs.QUERY_REPLICA_INFO, new QueryReplicaInfoRequest()).getReplicas().stream()
                 .filter(info -> info.getDiskTag().equals(tag) && info.getStatus() == PartitionStatus.PS_PRIMARY)

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica server whose data lies on a file system of 64 MiB, with the real log and engine. */
+/** Tests a replica server with the real log and engine on a 64 MiB file system. */
 @Tag("long")
 class SmallDiskTest {
     private static final Gpid GPID = new Gpid(1, 0);
@@ -78,7 +78,7 @@ class SmallDiskTest {
         }
     }
 
-    /** The operator wants writes to go on, so that log and engine run into the end of the disk. */
+    /** Write rejection is disabled, so the log and the engine fill the disk completely. */
     @Test
     void rowsAreReadWhileTheDiskIsFullAndWritesGoOnWhereTheyStoppedOnceThereIsRoom() throws Exception {
         try (ReplicaServer server = start("false")) {
@@ -141,7 +141,7 @@ class SmallDiskTest {
         return ErrorCode.ERR_OK;
     }
 
-    /** What somebody else has on the disk. */
+    /** The path of unrelated data that takes up disk space. */
     private Path others() {
         return disk().resolve("others");
     }

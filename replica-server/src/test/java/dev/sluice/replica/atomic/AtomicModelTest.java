@@ -21,8 +21,8 @@ import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rounds of operations on a few rows, against a model that keeps user values and expiries in a map and knows the protocol's
- * sentences. The rows of a round are applied only when it is evaluated as a whole, as a primary does.
+ * Checks batches of operations on a few rows against a model that implements the protocol's rules on a map. As on a primary, the rows of a
+ * batch are applied only after the whole batch is evaluated.
  */
 class AtomicModelTest {
     private static final List<String> KEYS = List.of("a", "b", "c");
@@ -184,7 +184,7 @@ class AtomicModelTest {
                 : expiry;
     }
 
-    /** All texts of this test but one are numbers as Java decodes them. */
+    /** Java decodes all of this test's texts as numbers, except the empty one and "abc". */
     private static Optional<BigInteger> integer(String text) {
         return text.isEmpty() || text.equals("abc")
                 ? Optional.empty()

@@ -97,7 +97,7 @@ final class PartitionCheckpointTest {
         }
     }
 
-    /** Keeps the keys. */
+    /** Records the keys. */
     private final class Sink implements PartitionSink {
         private final Optional<FileSetLocation> parent;
 
@@ -186,7 +186,7 @@ final class PartitionCheckpointTest {
         assertThat(timetags).containsExactly(now, 0L, 0L);
     }
 
-    /** What is prepared may be acknowledged, and is not applied yet. */
+    /** A prepared mutation may be acknowledged before this replica has applied it. */
     @Test
     void theRowsAreThoseBehindAllThatWasPrepared() {
         put("a", 0);
@@ -227,7 +227,7 @@ final class PartitionCheckpointTest {
         assertThat(kept).isEqualTo(2);
     }
 
-    /** What a new primary does not know was never acknowledged. */
+    /** A mutation that the new primary lacks was never acknowledged. */
     @Test
     void whatIsDroppedFromTheLogIsNotWaitedFor() {
         put("a", 0);

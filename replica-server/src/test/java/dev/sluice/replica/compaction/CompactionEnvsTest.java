@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class CompactionEnvsTest {
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
-    /** {@code last}: the trigger, and when it finished, of the last compaction; {@code due}: once, periodic or nothing. */
+    /** {@code last}: trigger and completion time of the last compaction; {@code due}: once, periodic or nothing. */
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',
@@ -46,7 +46,7 @@ final class CompactionEnvsTest {
                 "periodic.trigger_time=3:00 once.trigger_time=7;      6 2026-11-27T03:20; 2026-11-28T03:10; once",
                 "periodic.trigger_time=3:00 once.trigger_time=7;      7 2026-11-27T03:20; 2026-11-28T03:10; periodic",
                 "periodic.trigger_time=3:00;                          0 2030-01-01T00:00; 2026-11-28T03:10; periodic",
-                // the clock on the wall goes from 2:00 to 3:00 that night, and from 3:00 back to 2:00 in the other
+                // daylight saving time: clocks go from 2:00 to 3:00 in the first night, and back in the second
                 "periodic.trigger_time=2:30;                          0 2026-03-28T02:40; 2026-03-29T03:40; periodic",
                 "periodic.trigger_time=2:30;                          0 2026-10-24T02:40; 2026-10-25T02:40; periodic"
             })

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Several disks of one node: what is left out, what is full, where replicas go. */
+/** Tests a node with several disks: exclusion at startup, full disks and replica placement. */
 class DataDirectoriesTest {
     private static final DataDirectory ONE = new DataDirectory("one", Path.of("/disk1/replica"));
     private static final DataDirectory TWO = new DataDirectory("two", Path.of("/disk2/replica"));

@@ -19,7 +19,7 @@ class OpenFilesTest {
                 .contains("raise the limit");
     }
 
-    /** Of another server in the process, or of connections. */
+    /** For example, those of another server in the process, or of connections. */
     @Test
     void filesOfOthersCount() {
         OpenFiles files = new OpenFiles(1_024, () -> open);

@@ -24,20 +24,20 @@ import java.util.Map;
 import java.util.Objects;
 import org.apache.thrift.TBase;
 
-/** Requests of clients to the primary of one partition, without a network; the test runs the pool of reads. */
+/** Sends client requests to the primary of one partition without a network. The test runs the read pool's tasks. */
 final class ClientReads {
     static final Gpid P = new Gpid(1, 0);
 
-    /** What waits for a thread that may wait for a disk. */
+    /** The queued tasks of the read pool. */
     final Deque<Runnable> pool = new ArrayDeque<>();
 
     final List<Object> replies = new ArrayList<>();
     private final RpcHandlers handlers = new RpcHandlers();
 
     /**
-     * Makes the node the primary, and serves.
+     * Makes the node a serving primary.
      *
-     * @param clock by which reads are timed
+     * @param clock times the reads
      */
     ClientReads(OneNode node, Map<String, String> options, Clock clock) {
         Config config = Config.of(ReplicaOptions.schema(), options);
@@ -58,9 +58,9 @@ final class ClientReads {
         node.tell(P, 1, OneNode.SELF, List.of());
     }
 
-    /** What is answered without the pool is among the replies then. */
+    /** Sends a request. A reply that needs no pool is in {@code replies} on return. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(Rpc<Q, R> rpc, Q request) {
-        // The table has the handler of an rpc under its task code.
+        // The handler registered under an RPC's task code has that RPC's types.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));

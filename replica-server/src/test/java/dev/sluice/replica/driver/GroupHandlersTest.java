@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is answered to messages that are wrong, and when a handler is. */
+/** Tests the replies to invalid messages and to handler failures. */
 final class GroupHandlersTest {
     private static final Gpid GPID = new Gpid(1, 0);
 
@@ -109,7 +109,7 @@ final class GroupHandlersTest {
                 .isEqualTo(ErrorCode.ERR_INVALID_PARAMETERS);
     }
 
-    /** Also if it throws what elsewhere means that the asker is wrong. */
+    /** Even for an exception type that elsewhere means an invalid request. */
     @Test
     void whatAHandlerThrowsIsOursAndIsAnsweredAndTold() {
         for (Throwable thrown : List.of(
@@ -142,7 +142,7 @@ final class GroupHandlersTest {
                 .isEqualTo(ErrorCode.ERR_OBJECT_NOT_FOUND);
     }
 
-    @SuppressWarnings("unchecked") // thrown as it is, checked or not
+    @SuppressWarnings("unchecked") // rethrown unchanged, checked or not
     private static <T extends Throwable> RuntimeException unchecked(Throwable thrown) throws T {
         throw (T) thrown;
     }
@@ -175,7 +175,7 @@ final class GroupHandlersTest {
         return answer.error();
     }
 
-    @SuppressWarnings("unchecked") // the table has the handler of a code under that code
+    @SuppressWarnings("unchecked") // the handler registered under a task code has that RPC's types
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(Rpc<Q, R> rpc, Q request, Answer<R> answer) {
         var entry = (RpcHandlers.Entry<Q, R>)
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that has no load. */
+/** Load hooks for a replica without loads. */
 public class NoLoads implements LoadHooks {
     @Override
     public boolean isStaged(Publish publish) {

@@ -10,7 +10,7 @@ import dev.sluice.common.rpc.RpcStream;
 import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 
-/** Nobody is reached. */
+/** An RPC client whose calls all fail. */
 public final class NoNetwork implements RpcClient {
     @Override
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> call(

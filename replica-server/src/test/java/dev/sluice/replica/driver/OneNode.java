@@ -53,7 +53,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of one node in virtual time, on disks of the test's making, without a network. */
+/** Runs the replicas of one node in virtual time, on simulated disks and without a network. */
 public final class OneNode implements Replicas.Listener {
     @Override
     public void onEpoch(Gpid gpid, long epoch) {}
@@ -75,38 +75,38 @@ public final class OneNode implements Replicas.Listener {
     public final DiskFaults faults = new DiskFaults();
     public final Map<Gpid, ReplicaReport> reports = new TreeMap<>();
     public final List<Gpid> removed = new ArrayList<>();
-    /** What reads of rows run into; null: nothing. */
+    /** The failure injected into reads; null for none. */
     public EngineException.@Nullable Kind readsFind;
 
-    /** What compactions run into; null: nothing. */
+    /** The failure injected into compactions; null for none. */
     public EngineException.@Nullable Kind compactionsFail;
 
-    /** What engines report as wasted, until they are compacted; null: nothing. */
+    /** The waste that engines report until they are compacted; null for none. */
     @Nullable
     public String waste;
 
-    /** An engine that is written to meanwhile takes no more writes until it is opened again. */
+    /** While set, an engine that is written to fails, and rejects writes until it is reopened. */
     public boolean enginesBreak;
 
-    /** The engine below that path would have to wait with writes. */
+    /** The engine below this path has a write stall. */
     @Nullable
     public Path busy;
 
-    /** Runs when a member hears of a load. */
+    /** Runs when a member receives a load order. */
     Runnable onGroupLoad = () -> {};
 
     /** Runs at each read of a row. */
     Runnable onRead = () -> {};
 
-    /** Runs when whoever reads a replica's rows for long is to end. */
+    /** Runs when a replica's long-lived readers are asked to close. */
     public Runnable onEndReaders = () -> {};
 
-    /** Runs what waits for a disk. */
+    /** Runs blocking disk I/O. */
     public Executor maintenance = time::execute;
 
     /** How long the transfer throttle makes scrubs wait; 0 lets them pass. */
     public long throttleWaitMs;
-    /** Of every app. */
+    /** The envs of every app. */
     public Map<String, String> envs = Map.of("env", "value");
 
     public CompactionTurns compactions = new CompactionTurns(time::execute, 1);
@@ -138,7 +138,7 @@ public final class OneNode implements Replicas.Listener {
         leaderAheadMs -= byMs;
     }
 
-    /** Begins anew, as after a crash of the process or of the machine. */
+    /** Restarts the node, optionally after a power loss. */
     public void restart(boolean powerIsLost, boolean mayLackReplicas, DataDirectory... directories) throws IOException {
         if (powerIsLost) {
             files.crash();
@@ -226,7 +226,7 @@ public final class OneNode implements Replicas.Listener {
         return Objects.requireNonNull(replicas.find(gpid), "a replica of " + gpid);
     }
 
-    /** Error of a write. */
+    /** Writes a row and returns the error code. */
     public ErrorCode put(Gpid gpid, byte[] key, byte[] value) {
         ErrorCode[] answer = {ErrorCode.ERR_TIMEOUT};
         replica(gpid).write(List.of(new RowChange(key, value)), (decree, error) -> answer[0] = error);
@@ -234,7 +234,7 @@ public final class OneNode implements Replicas.Listener {
         return answer[0];
     }
 
-    /** As an operation that looks at rows first. */
+    /** Writes a row through an atomic operation. */
     public ErrorCode putAtomically(Gpid gpid, byte[] key, byte[] value) {
         AtomicWrite operation = new AtomicWrite() {
             @Override
@@ -253,7 +253,7 @@ public final class OneNode implements Replicas.Listener {
         return answer[0];
     }
 
-    /** What a server does every so often. */
+    /** Runs the server's periodic housekeeping once. */
     public void keepHouse() {
         disks.usable().forEach(disks::check);
         replicas.mend();
@@ -274,7 +274,7 @@ public final class OneNode implements Replicas.Listener {
         removed.add(gpid);
     }
 
-    /** Engines whose reads run into what the test wants. */
+    /** Wraps engines to inject the configured failures. */
     private final class DamagedReads implements EngineFactory {
         private static final Set<String> READS = Set.of("get", "snapshot", "checkpoint");
         private static final Set<String> WRITES = Set.of("apply", "flush");

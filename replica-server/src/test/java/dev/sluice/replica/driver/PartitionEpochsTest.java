@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which epochs a replica keeps the rows of. */
+/** Tests which epochs a replica keeps snapshots of. */
 final class PartitionEpochsTest {
     private static final long IN_THE_LOG = 3;
 
@@ -45,8 +45,8 @@ final class PartitionEpochsTest {
     }
 
     /**
-     * Files of a load survive a crash at once, the decree of their publish does not. So an engine that was opened may have the rows of a
-     * load before the log comes to its publish, and to the epochs before that.
+     * An ingest is durable immediately, but the decree of its publish is not. A reopened engine may therefore hold a load's rows before the
+     * replay reaches its publish and the earlier epochs.
      */
     @Test
     void noEpochIsKeptThatTheLogBringsAgain() {
@@ -57,7 +57,7 @@ final class PartitionEpochsTest {
         assertThat(epochs.find(80)).isNotNull();
     }
 
-    /** A replica that takes part in nothing. */
+    /** A replica without a role in its group. */
     private record Inactive(Role role) implements RoleHost {
         @Override
         public void perform(Step step) {

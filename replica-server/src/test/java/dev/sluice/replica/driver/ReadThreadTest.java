@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Which thread answers a read: the one that it arrived on if the row is in memory, else one of the pool, which may wait for a disk. */
+/** A read is served on the receiving thread if the row is in memory, and otherwise on the read pool. */
 class ReadThreadTest {
     private static final byte[] IN_MEMORY = StoredKey.of("ada".getBytes(UTF_8), new byte[0]);
     private static final byte[] NOT_THERE = StoredKey.of("bob".getBytes(UTF_8), new byte[0]);

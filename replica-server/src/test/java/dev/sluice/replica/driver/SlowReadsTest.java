@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Reads that take long: the log tells of them, and a count of many rows ends. */
+/** Slow reads are logged, and a long sort key count times out. */
 class SlowReadsTest {
     private static final byte[] HASH_KEY = "ada".getBytes(UTF_8);
     private static final Blob KEY = Blob.of(StoredKey.of(HASH_KEY, new byte[0]));
@@ -81,7 +81,7 @@ class SlowReadsTest {
         assertThat(lines()).isEmpty();
     }
 
-    /** A node that is busy would fill its log with reads that were slow for nothing of their own. */
+    /** Otherwise a busy node would flood its log with reads that were only queued. */
     @Test
     void theWaitForAThreadDoesNotCount() {
         ClientReads client = new ClientReads(node, OPTIONS, node.time);
@@ -94,7 +94,7 @@ class SlowReadsTest {
 
     @Test
     void onlySoManyASecondAreLoggedAndTheNextLineSaysHowManyWereNot() {
-        // Reads of 10 ms each take long here.
+        // Reads of 10 ms count as slow here.
         ClientReads client =
                 new ClientReads(node, Map.of("pegasus.server.rocksdb_slow_query_threshold_ns", "9000000"), node.time);
         node.time.pause(1_000 - node.time.nowMs() % 1_000);
@@ -114,7 +114,7 @@ class SlowReadsTest {
         assertThat(lines()).last().asString().endsWith(" took 10 ms");
     }
 
-    /** The protocol has -1 for it: a number would be taken for all. */
+    /** The protocol returns -1, because a partial count would be mistaken for the total. */
     @Test
     void aCountOfSortKeysThatTakesTooLongSaysSo() {
         SlowTime slow = new SlowTime();
@@ -147,7 +147,7 @@ class SlowReadsTest {
         return reply.getCount();
     }
 
-    /** Of a row that is not in memory, whose disk takes that long. */
+    /** Reads an uncached row from a disk that takes the given time. */
     private void get(ClientReads client, long tookMs) {
         client.ask(DataRpcs.GET, KEY);
         node.onRead = () -> node.time.pause(tookMs);
@@ -159,7 +159,7 @@ class SlowReadsTest {
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
-    /** A clock by which a day passes whenever somebody looks. */
+    /** A clock that advances by a day on every read. */
     private static final class SlowTime implements Clock {
         private static final long DAY_MS = 86_400_000;
         private long nowMs;

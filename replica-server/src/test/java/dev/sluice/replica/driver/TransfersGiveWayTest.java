@@ -34,7 +34,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From the reads that a node answers to what its transfers may take, in virtual time. */
+/** Tests in virtual time how client read latency adjusts the transfer throttle. */
 class TransfersGiveWayTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final byte[] KEY = StoredKey.of("ada".getBytes(UTF_8), new byte[0]);
@@ -115,7 +115,7 @@ class TransfersGiveWayTest {
         assertThat(answered).isPositive();
     }
 
-    /** A row that is not in memory is read by a pool: that is where a busy disk shows. */
+    /** Uncached rows are read on a pool, which is where a busy disk shows. */
     @Test
     void readsThatNeedTheDiskCountAsWell() {
         node.onRead = () -> clock.pass(25_000);
@@ -176,7 +176,7 @@ class TransfersGiveWayTest {
         }
     }
 
-    /** Transfers as fast as the throttle lets it, while reads take so long. */
+    /** Transfers as fast as the throttle allows, while reads have the given latency. */
     private void transfer(long durationMs, int readMicros) {
         node.onRead = () -> clock.pass(readMicros);
         for (long ms = 0; ms < durationMs; ms += STEP_MS) {
@@ -190,7 +190,7 @@ class TransfersGiveWayTest {
     }
 
     private void get(byte[] key, int times) {
-        // The table has the handler of an rpc under its task code.
+        // The handler registered under an RPC's task code has that RPC's types.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Blob, ReadResponse> entry = (RpcHandlers.Entry<Blob, ReadResponse>)
                 Objects.requireNonNull(handlers.entries().get(DataRpcs.GET.taskCode()));
@@ -214,7 +214,7 @@ class TransfersGiveWayTest {
         }
     }
 
-    /** The test's time, and what reads took on top of it. */
+    /** The virtual time plus the simulated duration of reads. */
     private static final class ReadClock implements Clock {
         private final Clock time;
         private long passedNanos;

@@ -21,8 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A life of an engine with every durable step in it, which ends at a given one. Run again after a crash it goes on where
- * the engine stands, as the replay of a log does.
+ * A script that takes an engine through every durable step and crashes at a given one. Run again after the crash, it resumes at the
+ * engine's decree, like a log replay.
  */
 final class CrashScript {
     /** Load 7 publishes these two, load 8 nothing. */
@@ -47,10 +47,10 @@ final class CrashScript {
     private final Runnable crash;
     private final List<String> steps = new ArrayList<>();
 
-    /** The process would end here. */
+    /** Simulates the end of the process. */
     static final class CrashException extends RuntimeException {}
 
-    /** What an engine holds. */
+    /** The contents of an engine. */
     record Found(
             long decree,
             long publishedLoadId,
@@ -65,7 +65,7 @@ final class CrashScript {
         }
     }
 
-    /** A life that no process ends with: the crash is an exception. */
+    /** Creates a script that simulates the crash with an exception. */
     CrashScript(FileSystem files, Path directory, int stepsMax) {
         this(files, directory, stepsMax, () -> {
             throw new CrashException();
@@ -73,8 +73,10 @@ final class CrashScript {
     }
 
     /**
-     * @param stepsMax the crash comes at the step after so many
-     * @param crash what ends this life; does not return
+     * Creates a script.
+     *
+     * @param stepsMax the number of steps before the crash
+     * @param crash performs the crash; does not return
      */
     CrashScript(FileSystem files, Path directory, int stepsMax, Runnable crash) {
         this.files = files;
@@ -95,7 +97,7 @@ final class CrashScript {
         steps.add(step);
     }
 
-    /** Runs it all; a crash comes out as an exception and leaves the engine open. */
+    /** Runs the script. A simulated crash throws and leaves the engine open. */
     Engine run(EngineFactory factory) {
         Engine engine = factory.open(directory.resolve("engine"));
         long begin = engine.appliedDecree();
@@ -115,7 +117,7 @@ final class CrashScript {
                 install();
             }
         }
-        // A family is dropped at once, and what survives a crash must not need it.
+        // A drop is durable immediately, so the state after a crash must not need the generation.
         engine.dropGeneration(9);
         return engine;
     }

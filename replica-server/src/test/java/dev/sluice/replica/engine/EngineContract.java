@@ -22,13 +22,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What every engine does. */
+/** The contract tests for all engine implementations. */
 abstract class EngineContract {
     private static final String DELETED = "(deleted)";
 
     abstract EngineFactory factory();
 
-    /** A directory that does not exist, in one that does. */
+    /** A nonexistent directory whose parent exists. */
     abstract Path directory(String name);
 
     /** Stages a file of rows, given in key order. */
@@ -251,7 +251,7 @@ abstract class EngineContract {
         }
     }
 
-    /** B.10: a publish that stands twice in the log is applied once. */
+    /** B.10: a publish that appears twice in the log is applied once. */
     @Test
     void aPublishThatIsAppliedAgainOnlyMovesTheDecree() {
         Path file = stage("1", Map.of("a", "loaded"));
@@ -344,7 +344,7 @@ abstract class EngineContract {
         }
     }
 
-    /** B.1: preparing shows nothing, and what was prepared for a load that never came is gone. */
+    /** B.1: a preparation is invisible, and is discarded if its load is never published. */
     @Test
     void preparingShowsNothing() {
         Path file = stage("1", Map.of("a", "loaded"));
@@ -530,7 +530,7 @@ abstract class EngineContract {
         }
     }
 
-    /** A generation is dropped at once: what survives a crash must not point to it. */
+    /** A drop is durable immediately, so the state after a crash must not refer to the generation. */
     @Test
     void aGenerationIsDroppedOnlyOnceItsSuccessorSurvivesACrash() {
         Path file = stage("1", Map.of("a", "loaded"));
@@ -545,7 +545,7 @@ abstract class EngineContract {
         }
     }
 
-    /** B.20: what is there wins over rows from behind, what was removed too. */
+    /** B.20: existing rows and tombstones win over a load of mode behind. */
     @Test
     void rowsFromBehindLoseToRowsThatAreThereAndToRemovedOnes() {
         Path merged = stage("0", Map.of("m", "merged"));
@@ -569,7 +569,7 @@ abstract class EngineContract {
         }
     }
 
-    /** B.10: also behind, also after a crash between ingest and the next flush. */
+    /** B.10: also in mode behind, and after a crash between the ingest and the next flush. */
     @Test
     void anIngestBehindThatSurvivedACrashIsNotRepeated() {
         Path file = stage("1", Map.of("a", "behind", "b", "behind"));
@@ -591,7 +591,7 @@ abstract class EngineContract {
         }
     }
 
-    /** B.20: an expired row is one that does not exist, whether it was removed in the background already or not. */
+    /** B.20: an expired row counts as absent, whether or not it was already removed in the background. */
     @Test
     void rowsFromBehindWinOverExpiredOnesOnEveryReplicaAlike() {
         long epoch = 1_700_000_000_000L;
@@ -631,7 +631,7 @@ abstract class EngineContract {
         }
     }
 
-    /** Nobody looked for what they would hide before: that is made up for, also when a crash comes between. */
+    /** Without a preparation, the publish itself filters the load, even across a crash. */
     @Test
     void rowsFromBehindWinOverExpiredOnesWithoutPreparationAndAfterACrash() {
         long epoch = 1_700_000_000_000L;

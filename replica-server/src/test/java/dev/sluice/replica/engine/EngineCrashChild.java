@@ -4,7 +4,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 
-/** A process that takes an engine to one durable step and halts there, in the middle of everything. */
+/** A process that runs an engine up to a given durable step and halts there without cleanup. */
 final class EngineCrashChild {
     static final int EXIT_CODE = 42;
 

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * B.9, B.10: whatever step a process dies at, the engine that is opened afterwards is what the twin says, and the replay of
- * the log takes it to the same end.
+ * B.9, B.10: after a crash at any step, the reopened engine matches the in-memory engine, and replaying the log brings both to the same
+ * final state.
  */
 @Tag("long")
 final class EngineCrashTest {
     private static final Path TWIN = Path.of("/replica");
 
-    // Processes at a time: one a core on the smallest machines.
+    // Concurrent processes: one per core on the smallest machines.
     private static final int CHILDREN_MAX = 2;
 
     @TempDir
@@ -127,7 +127,7 @@ final class EngineCrashTest {
         return parent.resolve(step + ".out");
     }
 
-    /** The twin's life up to the same step. */
+    /** The in-memory engine's run up to the same step. */
     private static final class Twin {
         final List<String> steps;
         final Found found;

@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class EngineOptionsTest {
-    /** RocksDB takes a quarter of the jobs for flushes, one at least, and the others for compactions. */
+    /** RocksDB reserves a quarter of the jobs, at least one, for flushes, and uses the rest for compactions. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 7, 16, 64})
     void besideThoseThatAreAskedForOneCompactionGoesOn(int manual) {

@@ -31,7 +31,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import org.jspecify.annotations.Nullable;
 
-/** B.3, B.10: random lives of an engine, crashes included; the replay of the log ends at what a naive model holds. */
+/** B.3, B.10: after random operations and crashes, replaying the log gives the same rows as a simple model. */
 final class EnginePropertyTest {
     enum Kind {
         PUT,
@@ -50,7 +50,7 @@ final class EnginePropertyTest {
         CRASH
     }
 
-    /** One step, on the rows from a key on. */
+    /** One operation, on a range of rows starting at a key. */
     record Action(Kind kind, int key, int rows) {}
 
     @Provide
@@ -226,7 +226,7 @@ final class EnginePropertyTest {
             return allowsBehind ? LoadMode.BEHIND : LoadMode.MERGE;
         }
 
-        /** One of those that are kept. */
+        /** Picks one of the kept generations. */
         private long generation(Action action) {
             List<Long> ids = List.copyOf(generations.keySet());
             return ids.get(action.key() % ids.size());

@@ -127,7 +127,7 @@ final class EngineSpaceTest {
         }
     }
 
-    /** Else every restart would rewrite a large replica. */
+    /** Otherwise every restart would rewrite a large replica. */
     @Test
     void filesWhoseEntriesAreNotLoadedYetAreNotTakenForEmpty() {
         long size = RocksSettings.TARGET_FILE_BYTES;
@@ -203,7 +203,7 @@ final class EngineSpaceTest {
         engine.publish(decree, EngineContract.publish(decree), List.of(file));
     }
 
-    /** With values that do not compress. */
+    /** Generates rows with incompressible values. */
     private List<RowChange> rows(int first, int count, int expiry) {
         return IntStream.range(first, first + count)
                 .mapToObj(i -> {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Engines on a file system of 48 MiB that others fill. */
+/** Tests engines on a 48 MiB file system that other files fill up. */
 @Tag("long")
 class FullDiskTest {
     private static final int ENGINES = 6;
@@ -38,7 +38,7 @@ class FullDiskTest {
         }
     }
 
-    /** RocksDB, left to itself, tries every flush that it was asked for meanwhile for ever, and can then not even be closed. */
+    /** Unguarded, RocksDB retries flushes requested on a full disk forever, and then cannot even be closed. */
     @Test
     void enginesThatAreAskedForFlushesAllTheTimeGoOnOnceThereIsRoomAndCanBeClosed() throws Exception {
         Files.createDirectories(disk());

@@ -153,7 +153,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** B.10: seen from outside, for a merge would hide a repetition. */
+    /** B.10: checked on the files, because repeating a merge gives the same rows. */
     @Test
     void anIngestThatIsThereIsKnownByItsInodeAndAddsNoFile() throws IOException {
         Path file = stage("1", Map.of("a", "loaded"));
@@ -185,7 +185,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** RocksDB answers with an empty value then, and says that it found it. */
+    /** In that case RocksDB reports the key as found, with an empty value. */
     @Test
     void aRowIsNotTakenForEmptyWhenTheIndexOfItsFileHasLeftMemory() {
         Map<String, String> many = new TreeMap<>();
@@ -218,7 +218,7 @@ final class RocksEngineTest extends EngineContract {
             if (isPrepared) {
                 engine.preparePublish(publish(7), files);
                 assertThat(newestOptions()).contains(NO_LIMIT_ON_LEVEL_0);
-                engine.flush(); // as from time to time
+                engine.flush(); // like a periodic flush
             }
             engine.publish(61, publish(7), files);
             assertThat(newestOptions()).contains(NO_LIMIT_ON_LEVEL_0);
@@ -269,7 +269,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** To set them writes a file. */
+    /** Changing the limits writes an OPTIONS file. */
     @Test
     void aFewFilesLeaveTheLimitsOfLevel0AsTheyAre() throws IOException {
         try (Engine engine = open()) {
@@ -281,7 +281,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** A flush takes the families of all generations: a use of one that is freed kills the process. */
+    /** A flush uses the column families of all generations, and a use after free would crash the process. */
     @Test
     void whatAFlushWorksOnStaysUntilItHasEndedThoughTheEngineIsClosed() throws Exception {
         AtomicReference<Engine> flushed = new AtomicReference<>();
@@ -300,7 +300,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** What RocksDB wrote down when options were last set. */
+    /** The content of RocksDB's latest OPTIONS file. */
     private String newestOptions() throws IOException {
         try (Stream<Path> files = Files.list(directory("engine"))) {
             Path newest = files.filter(file -> file.getFileName().toString().startsWith("OPTIONS-"))
@@ -310,7 +310,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** Files of old writers say nothing of where they come from, by which a cache could tell their blocks apart. */
+    /** Files from old RocksDB versions lack the identity that keeps their block cache keys unique. */
     @Test
     void filesOfAnOldWriterAreNotTakenForEachOther() throws IOException {
         List<Path> files = new ArrayList<>();
@@ -404,7 +404,7 @@ final class RocksEngineTest extends EngineContract {
         assertThat(levels()).singleElement().matches(found -> found >= Math.min(level, 6));
     }
 
-    /** The rows are compacted all the same, and are where they can be. */
+    /** The rows are still compacted, and stay in whichever level they reach. */
     @Test
     void aLevelThatCannotBeReachedIsNoFailure() throws Exception {
         try (Engine engine = open()) {
@@ -469,7 +469,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** And the rows that are current then can be compacted. */
+    /** The new current generation can then be compacted. */
     @Test
     void aCompactionEndsSoonWhenItsRowsAreNotCurrentAnyMore() throws Exception {
         try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
@@ -524,7 +524,7 @@ final class RocksEngineTest extends EngineContract {
         assertThat(RocksEngine.kindOf(new RocksDBException(tryAgain))).isEqualTo(EngineException.Kind.BUSY);
     }
 
-    /** Of many rows, with a factory that needs half a minute for them. */
+    /** Starts a compaction that takes half a minute with the rate-limited factory. */
     private CompletableFuture<Void> beginCompaction(Engine engine) {
         Map<String, String> many = new TreeMap<>();
         Random random = new Random(1);
@@ -556,7 +556,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** Rows that are half gone at decree {@code times} + 1, in as many files. */
+    /** Writes the rows into {@code times} files, and deletes half of them at the next decree. */
     private void writeRows(Engine engine, int times) {
         for (int decree = 1; decree <= times; decree++) {
             List<RowChange> all = new ArrayList<>();
@@ -573,7 +573,7 @@ final class RocksEngineTest extends EngineContract {
         engine.apply(times + 1, removed);
     }
 
-    /** Of the rows of an engine that is closed. */
+    /** The levels that hold the rows of the closed engine. */
     private Set<Integer> levels() throws Exception {
         Set<Integer> levels = new TreeSet<>();
         try (HyperClockCache cache = new HyperClockCache(1 << 20, 0, -1, false);
@@ -591,7 +591,7 @@ final class RocksEngineTest extends EngineContract {
         return levels;
     }
 
-    /** RocksDB deletes files that a compaction replaced while they are counted: those are no more. */
+    /** A file that a compaction deletes during the count has length 0. */
     private long tableBytes() throws IOException {
         long bytes = 0;
         for (Path table : tables()) {
@@ -615,7 +615,7 @@ final class RocksEngineTest extends EngineContract {
         }
     }
 
-    /** B.13: also where the rows of a set are not looked at, as with bulk_load_verify = checksum. */
+    /** B.13: even if the rows of the set are not verified, as with bulk_load_verify = checksum. */
     @Test
     void filesOfASetBehindThatOverlapEachOtherAreFoundBeforeThePublish() {
         Path one = stage("1", Map.of("a", "1", "m", "1"));

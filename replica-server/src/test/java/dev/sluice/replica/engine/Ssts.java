@@ -17,7 +17,7 @@ final class Ssts {
 
     private Ssts() {}
 
-    /** Rows in key order, none removed, into a file that does not exist. */
+    /** Writes a new file. The rows must be in key order and contain no deletes. */
     static Path write(Path file, List<RowChange> rows) {
         try (EnvOptions environment = new EnvOptions();
                 Options options = new Options();

@@ -33,7 +33,7 @@ import java.util.function.IntPredicate;
 import org.apache.thrift.TBase;
 import org.junit.jupiter.api.Test;
 
-/** A learner's fetch of a checkpoint over a network that breaks. */
+/** Tests a learner's checkpoint download over an unreliable network. */
 class CheckpointFetchTest {
     private static final HostPort PRIMARY = new HostPort("127.0.0.1", 1);
     private static final Gpid GPID = new Gpid(1, 0);
@@ -193,7 +193,7 @@ class CheckpointFetchTest {
         }
     }
 
-    /** Has files, and gives them in chunks. */
+    /** Serves files in chunks. */
     private static final class FakePrimary implements RpcClient {
         private final Map<String, byte[]> contents = new TreeMap<>();
         private final List<CompletableFuture<LearnFileReply>> unanswered = new ArrayList<>();

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TBase;
 import org.junit.jupiter.api.Test;
 
-/** A learner whose primary answers when the test says so. */
+/** Tests a learner whose primary's replies are controlled by the test. */
 class LearnRequesterTest {
     private static final Gpid GPID = new Gpid(1, 0);
 

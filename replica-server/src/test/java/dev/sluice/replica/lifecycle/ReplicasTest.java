@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replicas that are made and given up, on one thread under virtual time. */
+/** Tests the creation and removal of replicas, single-threaded in virtual time. */
 public final class ReplicasTest {
     private static final Path DATA = Path.of("/data");
     private static final Gpid GPID = new Gpid(1, 0);
@@ -79,7 +79,7 @@ public final class ReplicasTest {
         replicas = replicas();
     }
 
-    /** B.1: what a download still writes must not make the directory of a replica anew that was given up meanwhile. */
+    /** B.1: a late write of a download must not recreate the directory of a removed replica. */
     @Test
     void aReplicaIsGivenUpOnlyOnceItsDownloadHasEnded() throws IOException {
         tell(directive(3).setLearners(List.of(Wire.address(SELF))));
@@ -113,7 +113,7 @@ public final class ReplicasTest {
         assertThat(removed).containsExactly(GPID);
     }
 
-    /** Its engine stays open as long as a scan holds rows, and no other opens in its place until then. */
+    /** A scan keeps the old engine open, and no new engine can be opened in that directory until it ends. */
     @Test
     void aPartitionComesBackToTheDiskWhereAScanWasUnderWayWhenItWasGivenUp() throws IOException {
         OneNode node = new OneNode(OneNode.DISK1);
@@ -121,7 +121,7 @@ public final class ReplicasTest {
         EngineSnapshot scan = node.replica(GPID).engine().snapshot();
         AtomicInteger ends = new AtomicInteger();
         node.onEndReaders = () -> {
-            // The first time it is in the middle of a batch, and is not found.
+            // The first time, the scan is in the middle of a batch and is not found.
             if (ends.incrementAndGet() > 1) {
                 scan.close();
             }
@@ -169,7 +169,7 @@ public final class ReplicasTest {
         assertThat(removed).containsExactly(GPID);
     }
 
-    /** B.1: also what a process left that ended just then. */
+    /** B.1: this includes the leftovers of a process that crashed at that moment. */
     @Test
     void whatIsLeftOfALoadWithoutAReplicaIsDeletedAtTheStart() throws IOException {
         files.createDirectories(DATA.resolve("1.0/load/7"));
@@ -199,7 +199,7 @@ public final class ReplicasTest {
                     next.run();
                 }
             }
-            // The twin refuses it while it is open.
+            // The in-memory factory throws if the engine is still open.
             engines.open(DATA.resolve("1.0/engine")).close();
         }
     }
@@ -230,7 +230,7 @@ public final class ReplicasTest {
                 });
     }
 
-    /** Services of a node that nobody is reached from. */
+    /** The services of a node without a network. */
     static ReplicaServices services(
             FileSystem files, EngineFactory engines, Clock clock, Executor maintenance, LoadHooksFactory loads) {
         return new ReplicaServices(
@@ -262,14 +262,14 @@ public final class ReplicasTest {
                 ReplicaSettings.DEFAULT);
     }
 
-    /** A clock that the leader confirms for good. */
+    /** A clock that the leader has confirmed permanently. */
     private static AgreedClock confirmed(Clock clock) {
         AgreedClock agreed = new AgreedClock(clock);
         agreed.onBeatReply(new BeatReply().setWallMs(clock.wallMs()).setLeaderClockConfirmed(true), Long.MAX_VALUE);
         return agreed;
     }
 
-    /** Of a node whose stores do not work. */
+    /** Checkpoint resources for a node without working block stores. */
     public static NodeCheckpoints noSaves(Clock clock) {
         return new NodeCheckpoints(
                 new BlockStores(List.of()),

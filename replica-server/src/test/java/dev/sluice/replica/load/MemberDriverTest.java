@@ -65,8 +65,8 @@ final class MemberDriverTest {
     private final Host host = new Host();
 
     /**
-     * B.10: a replica that finds a staged load on its disk and the publish of it in its log, not applied yet, keeps the files
-     * whatever the leader wants next: the log still brings them.
+     * B.10: a replica that finds a staged load on disk and its unapplied publish in the log keeps the files, whatever the leader orders
+     * next, because the publish may still be applied.
      */
     @Test
     void stagedFilesStayUntilAPublishThatTheLogHoldsIsAppliedOrDropped() throws IOException {
@@ -88,7 +88,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** Its files are not those of the load that is to be published next. */
+    /** The staged files belong to the previous load, not to the one being published. */
     @Test
     void whatIsStagedOfTheLoadBeforeIsNotPreparedForThePublishOfTheNext() throws IOException {
         stage(4);
@@ -104,7 +104,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** What would hold writes up is done before, and partitions of a node take turns. */
+    /** Work that would block writes is done in advance, and the partitions of a node take turns. */
     @Test
     void thePrimaryProposesThePublishWhenItsTurnComesAndItHasPrepared() throws IOException {
         stage(4);
@@ -156,7 +156,7 @@ final class MemberDriverTest {
         });
     }
 
-    /** The engine is ready since before the pause, and does not get ready once more. */
+    /** The engine was prepared before the pause, and is not prepared again. */
     @Test
     void aPublishThatGoesOnAfterAPauseIsMeteredFromThereOn() throws IOException {
         withStagedLoad((loads, metrics) -> {
@@ -209,7 +209,7 @@ final class MemberDriverTest {
         });
     }
 
-    /** A primary that has load 4 on its disk, and the meters of its node. */
+    /** Runs the test with a primary that has staged load 4, and with its node's metrics. */
     private void withStagedLoad(BiConsumer<MemberDriver, Metrics> test) throws IOException {
         stage(4);
         host.role = RoleName.PRIMARY;
@@ -232,7 +232,7 @@ final class MemberDriverTest {
                         "bulk_load_ingestion_max_duration_ms " + (double) ingestingMs);
     }
 
-    /** A pool that is full, or a disk that hangs, holds up the publish, and all that wait for its turn to end. */
+    /** A full pool or a hung disk would block this publish, and every partition waiting for its turn. */
     @Test
     void aPreparationThatDoesNotEndIsNotWaitedForWithoutLimit() throws IOException {
         stage(4);
@@ -248,7 +248,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** B.2: without another write nobody else would flush, and the next load would wait for it for ever. */
+    /** B.2: without further writes nothing else would flush, and the next load would wait forever. */
     @Test
     void aPublishThatCameWithACheckpointIsMadeDurable() throws IOException {
         stage(4);
@@ -294,7 +294,7 @@ final class MemberDriverTest {
         return LoadWire.groupOrder(new GroupLoadRequest().setSequence(sequence).setLoad(directive), SELF);
     }
 
-    /** What a load had still to fetch when the process ended is promised to it before anybody else begins. */
+    /** After a restart, the space that a partial load still needs is reserved before any other load starts. */
     @Test
     void whatABegunLoadNeedsIsReservedAgainAtTheStartAndGivenBackWithIt() throws IOException {
         Manifest manifest = new Manifest(List.of(file("0.sst", 3), file("1.sst", 10), file("2.sst", 100)));
@@ -319,7 +319,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** A staged load has all of its bytes on the disk: the free space does not count them any more. */
+    /** A staged load is entirely on disk, so the free space already accounts for it. */
     @Test
     void aStagedLoadReservesNothing() throws IOException {
         stage(4);
@@ -330,7 +330,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** B.22: the query says of each replica why it is not further. */
+    /** B.22: the query shows why each replica is not making progress. */
     @Test
     void aReplicaThatIsThrottledSaysSo() {
         host.role = RoleName.SECONDARY;
@@ -382,7 +382,7 @@ final class MemberDriverTest {
         }
     }
 
-    /** A slot that were not given back would be missing to all replicas of the node. */
+    /** A leaked slot would be lost to all replicas of the node. */
     @Test
     void aReplicaThatGetsNoThreadGivesItsSlotBack() {
         host.role = RoleName.LEARNER;
@@ -484,7 +484,7 @@ final class MemberDriverTest {
         return manifest;
     }
 
-    /** A replica that is no member, and says what its log holds. */
+    /** A fake replica whose role and log contents the test controls. */
     private final class Host implements LoadHost {
         private long awaited;
         private boolean isEngineClosed;

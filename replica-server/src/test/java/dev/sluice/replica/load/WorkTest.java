@@ -62,7 +62,7 @@ final class WorkTest {
 
     private final ConcurrentLinkedQueue<String> heard = new ConcurrentLinkedQueue<>();
 
-    /** B.1: whoever deletes the replica's directory waits until nothing writes there, not only until it was told to stop. */
+    /** B.1: deleting the replica's directory must wait until the work has stopped writing, not just been asked to stop. */
     @Test
     void workThatIsToldToStopHasEndedOnlyOnceItLeftTheDisk() throws Exception {
         Manifest manifest = storeFileSet();
@@ -91,7 +91,7 @@ final class WorkTest {
         }
     }
 
-    /** B.13, B.22: of two loads that compete for the last bytes of a disk one is refused, with the numbers, and then goes on. */
+    /** B.13, B.22: of two loads that compete for the last free bytes, one is rejected with the sizes and later resumes. */
     @Test
     void aDiskThatWouldRunFullIsThisNodesTroubleAndSaysTheNumbers() throws Exception {
         Manifest manifest = storeFileSet();
@@ -119,7 +119,7 @@ final class WorkTest {
         }
     }
 
-    /** The next attempt fetches that file, and no other. */
+    /** The next attempt downloads only that file. */
     @Test
     void aFileThatIsDamagedOnTheDiskAfterItCameIsFetchedOnceMore() throws Exception {
         LocalFileSystem files = new LocalFileSystem();
@@ -142,7 +142,7 @@ final class WorkTest {
         }
     }
 
-    /** Of the load, of its download, and of the second file at once. */
+    /** The failing thread is that of the load, of its download, or of the second concurrent file. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void aThreadThatCannotBeStartedIsThisNodesTrouble(int threadsMax) throws Exception {

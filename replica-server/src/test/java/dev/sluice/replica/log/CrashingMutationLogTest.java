@@ -63,7 +63,7 @@ final class CrashingMutationLogTest extends MutationLogContract {
             for (long decree = 1; decree <= 20; decree++) {
                 log.append(List.of(mutation(decree, 1)), true, new Outcome());
             }
-            // A new primary sends the last ones again; they land in younger segments.
+            // A new primary resends the last mutations, which go into newer segments.
             for (long decree = 11; decree <= 20; decree++) {
                 log.append(List.of(mutation(decree, 2)), false, new Outcome());
             }
@@ -132,7 +132,7 @@ final class CrashingMutationLogTest extends MutationLogContract {
         }
     }
 
-    /** Whichever step it is that fails once: of a write, an fsync, a new segment. */
+    /** Any step may fail once: a write, an fsync or the creation of a segment. */
     @Test
     void whatTheDiskRefusesOnceIsWrittenByTheNextTryInItsPlace() throws IOException {
         int failures = 0;
@@ -193,7 +193,7 @@ final class CrashingMutationLogTest extends MutationLogContract {
         }
     }
 
-    /** Else it would wait for the room that only its own old segments can give. */
+    /** Otherwise the log would wait for disk space that only deleting its own old segments can free. */
     @Test
     void whatIsBeingTriedWhenTheLogBeginsAnewIsGivenUpToo() throws IOException {
         MutationLog log = open();

@@ -18,13 +18,13 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a mutation log does on every file system. */
+/** The contract tests for a mutation log on any file system. */
 abstract class MutationLogContract {
     static final LogOptions SMALL_SEGMENTS = LogOptions.DEFAULT.withSegmentBytesMax(400);
 
     abstract FileSystem files();
 
-    /** Where the log is; the parent exists. */
+    /** The log's directory, whose parent exists. */
     abstract Path directory();
 
     @Test
@@ -341,7 +341,7 @@ abstract class MutationLogContract {
         return values;
     }
 
-    /** How appends ended. */
+    /** Records the results of appends. */
     static class Outcome implements MutationLog.Completion {
         boolean ended;
         int written;

@@ -20,7 +20,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tuple;
 
-/** Random lives of a log, crashes included, against a naive model. */
+/** Checks random operations and crashes of a log against a simple model. */
 final class MutationLogPropertyTest {
     private static final Path DIRECTORY = Path.of("/replica/log");
 
@@ -36,7 +36,7 @@ final class MutationLogPropertyTest {
         CRASH_BY_CHANCE
     }
 
-    /** One step; the amount is how far, how many, or a seed. */
+    /** One operation; the amount is a distance, a count or a seed. */
     record Action(Kind kind, int amount) {}
 
     @Provide
@@ -113,11 +113,11 @@ final class MutationLogPropertyTest {
         log.append(mutations, fsync, new MutationLogContract.Outcome());
     }
 
-    /** Every state since the last one that is surely on the disk. */
+    /** Tracks every state since the last one known to be durable. */
     private static final class Model {
         private final List<State> possible = new ArrayList<>(List.of(new State(0, new TreeMap<>())));
         private long ballot;
-        /** Nothing from here on was given up. */
+        /** No decree from here on has been truncated. */
         private long keptFrom = 1;
 
         /** Ballots by decree. */

@@ -24,7 +24,7 @@ class SegmentReaderTest {
         files.create(DIRECTORY.resolve(SegmentFormat.fileName(SEGMENT))).close();
     }
 
-    /** A segment has its room before it has its records. */
+    /** The read-ahead may cover a range of the segment before its records are written. */
     @Test
     void whatIsWrittenAfterItsPlaceWasReadIsFound() throws IOException {
         write(1_000, new byte[1]);
@@ -48,7 +48,7 @@ class SegmentReaderTest {
         assertThat(reader.read(SEGMENT, next)).isEqualTo(SegmentFormat.dropPayload(2));
     }
 
-    /** After an error of the disk a segment is written anew, under the same name. */
+    /** After a disk error, a segment is rewritten under the same name. */
     @Test
     void aSegmentThatWasReplacedIsReadAnew() throws IOException {
         int second = write(0, SegmentFormat.dropPayload(1));
@@ -72,7 +72,7 @@ class SegmentReaderTest {
         assertThatThrownBy(() -> reader.read(SEGMENT, second)).hasMessageContaining("damaged at offset " + second);
     }
 
-    /** Returns where the next one begins. */
+    /** Returns the offset of the next record. */
     private int write(int offset, byte[] payload) throws IOException {
         ByteBuffer record = ByteBuffer.allocate(SegmentFormat.RECORD_HEADER_BYTES + payload.length);
         SegmentFormat.putRecord(record, SEGMENT, offset, payload);

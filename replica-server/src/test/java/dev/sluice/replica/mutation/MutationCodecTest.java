@@ -28,7 +28,7 @@ final class MutationCodecTest {
         assertThat(((Rows) decoded(new Rows(List.of()))).rows()).isEmpty();
     }
 
-    /** As format 6 wrote and meant it. */
+    /** This is how format 6 encoded and interpreted a publish. */
     @Test
     void aPublishWithoutATimeHasItsEpochAsItsTime() {
         var wire = new dev.sluice.wire.internal.Mutation();
@@ -47,7 +47,7 @@ final class MutationCodecTest {
         assertThat(rows).usingRecursiveFieldByFieldElementComparator().containsExactly(written, empty, removed);
     }
 
-    /** What stands in logs: it may not change without a new format version. */
+    /** This encoding is stored in logs, and must not change without a new format version. */
     @Test
     void theBytesAreTheseBytes() {
         Mutation mutation =

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the data directories of a node say of it. */
+/** Tests the node identity stored in the data directories. */
 class NodeIdentityTest {
     private static final Path ONE = Path.of("/one");
     private static final Path TWO = Path.of("/two");

@@ -37,14 +37,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How a node finds its leader, and stays in service when that is another one. */
+/** Tests how a node finds the meta leader and keeps serving through a leader change. */
 class NodeStreamTest {
     private static final HostPort SELF = new HostPort("10.0.0.1", 34801);
     private static final List<HostPort> METAS =
             List.of(new HostPort("10.0.1.1", 34601), new HostPort("10.0.1.2", 34601), new HostPort("10.0.1.3", 34601));
     private static final long LEASE_MS = 4_000;
     private static final long BEAT_MS = 500;
-    /** An election takes at least so long. */
+    /** The minimum duration of an election. */
     private static final long ELECTION_MS = 2_500;
 
     private final VirtualTime time = new VirtualTime();
@@ -77,7 +77,7 @@ class NodeStreamTest {
         }
     }
 
-    /** It neither answers nor closes its connections, like a machine without power, and one that is cut off. */
+    /** The leader neither replies nor closes its connections, as after a power loss or a network partition. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void aLeaderThatFallsSilentIsReplacedBeforeTheLeaseEnds(int silent) throws IOException {
@@ -121,7 +121,7 @@ class NodeStreamTest {
         assertThat(reportsAsked - usual).isBetween(usual / 5, usual / 5 + 2);
     }
 
-    /** The replicas answer one after the other: what one has said since then is newer. */
+    /** A full report is collected gradually, so a replica may send a newer report in the meantime. */
     @Test
     void aReportOfEverythingDoesNotBringBackWhatWasSaidBefore() throws IOException {
         NodeStream stream = start();
@@ -210,7 +210,7 @@ class NodeStreamTest {
         return stream;
     }
 
-    /** A meta server, as far as a node without replicas sees it. */
+    /** A minimal meta server for a node without replicas. */
     private final class Session implements RpcStream.Listener<NodeStreamUp> {
         private final HostPort meta;
         private final RpcStream<NodeStreamDown> stream;

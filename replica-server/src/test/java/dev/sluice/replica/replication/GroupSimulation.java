@@ -25,10 +25,10 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of replicas on simulated disks and a simulated network, a leader that keeps it at three members, and clients that
- * write, all from one seed. Messages are lost, delayed and overtake each other; processes crash with appends under way.
+ * Simulates, from one seed, a replica group with its disks and network, a leader that keeps it at three members, and writing clients.
+ * Messages are lost, delayed and reordered, and processes crash with appends in flight.
  *
- * <p>Faults are those that the design survives: at no time do all members lose their process at once, unless one is left.
+ * <p>Only faults that the design tolerates are injected: the members never all crash at once, unless only one is left.
  */
 final class GroupSimulation {
     private static final int NODES = 4;
@@ -74,14 +74,14 @@ final class GroupSimulation {
         every(2, 10, this::write);
         every(60, 400, this::breakSomething);
         every(30, 60, () -> nodes.forEach(SimulatedReplica::tick));
-        // The slow beat of reports: they may have overtaken each other.
+        // Periodic full reports, because reports may have been reordered.
         every(
                 150,
                 250,
                 () -> nodes.stream().filter(node -> node.alive).forEach(node -> node.report(new Effect.Report())));
     }
 
-    /** Runs with faults, then heals and runs until the group is whole and equal. */
+    /** Runs with faults, then without them until the group is complete and its replicas are equal. */
     void run(long faultyMs) {
         runFor(faultyMs);
         faulty = false;
@@ -103,8 +103,7 @@ final class GroupSimulation {
                 .as("the write that was acknowledged at %s", decree)
                 .contains(token));
         assertThat(acknowledged).isNotEmpty();
-        // Each increment was evaluated when all before it was applied, and only once: no count is missing or there
-        // twice.
+        // Each increment was evaluated exactly once, after all earlier writes, so no count is missing or duplicated.
         List<Long> counts = committed.values().stream()
                 .flatMap(mutation -> countsIn(mutation).stream())
                 .toList();
@@ -166,7 +165,7 @@ final class GroupSimulation {
                 ByteBuffer.allocate(8).putLong(count).array());
     }
 
-    /** The counts that the increments of a mutation left, in order. */
+    /** The results of a mutation's increments, in order. */
     static List<Long> countsIn(Mutation mutation) {
         return mutation.change() instanceof Change.Rows rows
                 ? rows.rows().stream()
@@ -213,7 +212,7 @@ final class GroupSimulation {
         }
     }
 
-    /** From one node nothing reaches another for a while; the other way all goes on. */
+    /** Temporarily drops the messages from one node to another, in one direction only. */
     private void cutOneWay() {
         Cut cut = new Cut(any().address, any().address);
         cuts.add(cut);
@@ -302,7 +301,7 @@ final class GroupSimulation {
                             .orElse(fit.get(0)));
             reconfigure(primary.address, fit);
         }
-        // A last member is taken as it is.
+        // The last member is accepted even with a new incarnation.
         nodes.forEach(node -> {
             if (!isMember(node.address) || configuration.memberCount() == 1) {
                 incarnations.put(node.address, node.incarnation);
@@ -371,13 +370,13 @@ final class GroupSimulation {
         arrive(to, to.incarnation, 1 + random.nextInt(delayMsMax()), message);
     }
 
-    /** Now and then an answer is later than anybody waits for it. */
+    /** Occasionally a message is delayed beyond the prepare timeout. */
     private int delayMsMax() {
         int chance = faulty ? random.nextInt(200) : 100;
         return chance == 0 ? 3 * (int) LIMITS.prepareTimeoutMs() : chance < 20 ? 100 : 10;
     }
 
-    /** A node that is paused hears it when it goes on. */
+    /** Delivers a message. A paused node receives it when it resumes. */
     void arrive(SimulatedReplica to, int incarnation, long delayMs, Runnable message) {
         after(delayMs, () -> {
             if (!to.alive || to.incarnation != incarnation) {

@@ -7,8 +7,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * No acknowledged write is lost, every replica commits the same mutations in the same order, and a commit point never goes
- * back, whatever is lost, delayed, reordered or crashes. {@code -Dsluice.seed=…} runs one.
+ * No acknowledged write is lost, every replica commits the same mutations in the same order, and no commit point goes back, despite crashes
+ * and lost, delayed or reordered messages. {@code -Dsluice.seed=…} runs a single seed.
  */
 class GroupSimulationTest {
     @ParameterizedTest

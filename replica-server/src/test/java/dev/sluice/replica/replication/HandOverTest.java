@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** A primary that is asked to hand over says that it has only when nothing is served or committed by it any more. */
+/** A primary reports a handover as complete only once it has stopped serving and committing. */
 class HandOverTest {
     private static final HostPort SELF = new HostPort("10.0.0.1", 34801);
     private static final HostPort PEER = new HostPort("10.0.0.2", 34801);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A learner whose primary lost its last proposal in a crash, goes on under its ballot and proposes another one at the same
- * decree. The learner has the lost one in its log, and has asked anew.
+ * Tests a learner whose primary lost its last proposal in a crash, kept its ballot, and proposed another mutation at the same decree. The
+ * learner has the lost mutation in its log, and has sent a new learn request.
  */
 final class LearnerTest {
     private static final HostPort SELF = new HostPort("10.0.0.1", 34801);
@@ -69,7 +69,7 @@ final class LearnerTest {
         assertThat(committed).containsExactly(PROPOSED_AFTER);
     }
 
-    /** What it could not apply is behind it in its history, so that a log tail would never bring it again. */
+    /** The unapplied mutation is already committed in its history, so a log tail would never resend it. */
     @Test
     void onlyACheckpointHelpsAReplicaThatCouldNotApplyWhatItLearnedWhateverItIsToldBetween() {
         perform(learner.onFailure("mutation 2 cannot be applied", 20_000));
@@ -85,7 +85,7 @@ final class LearnerTest {
                 1, new Prepare(0, BALLOT, PRIMARY, mutations, lastCommitted, true, learnId, 3), 10_000));
     }
 
-    /** Appends are in the log at once. */
+    /** Performs the step. Appends complete immediately. */
     private void perform(Step step) {
         learner = step.next();
         long appendedBefore = lastAppend;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class PeerTest {
     private static final HostPort LEARNER = new HostPort("10.0.0.3", 34801);
 
-    /** Else it could be made a member, and be the last one, while what it was taught is still on its way. */
+    /** Otherwise the learner could become the only member while the learn response is still in flight. */
     @Test
     void whatALearnerIsTaughtItHasOnlyOnceItSaysSo() {
         Peer taught = Peer.learner(ask(4, false), 8, null);

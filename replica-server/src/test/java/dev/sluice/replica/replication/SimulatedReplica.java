@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 final class SimulatedReplica implements Effect.Handler {
     private final GroupSimulation group;
     final HostPort address;
-    /** What the process believes to be in its log; {@code disk} has what survives its crash. */
+    /** The log as the process sees it; {@code disk} has what survives a crash. */
     final TreeMap<Long, Mutation> log = new TreeMap<>();
 
     private final TreeMap<Long, Mutation> disk = new TreeMap<>();
@@ -60,7 +60,7 @@ final class SimulatedReplica implements Effect.Handler {
             writing.removeFirst().run();
         }
         writing.clear();
-        // The engine keeps what was flushed, and of the commit point a hint that may be old.
+        // A crash keeps only the flushed engine state and a possibly stale commit hint.
         durable += group.random.nextInt((int) (applied() - durable + 1));
         long hint = durable + group.random.nextInt((int) (applied() - durable + 1));
         engine.tailMap(durable, false).clear();

@@ -9,7 +9,7 @@ import dev.sluice.replica.replication.PrepareAnswer.Outcome;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Writes for which a primary has no room: its log does not keep up, or the disk of a member is nearly full. */
+/** Tests the writes that a primary must reject because its log cannot keep up or a member's disk is nearly full. */
 class WaitingWritesTest {
     private static final HostPort SELF = new HostPort("10.0.0.1", 34801);
     private static final HostPort MEMBER = new HostPort("10.0.0.2", 34801);

@@ -10,7 +10,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class RangeAndFilterTest {
-    /** Few values, so that keys share prefixes, and the highest one. */
+    /** Maps bytes to 0, 1 and 0xff, so that keys share prefixes and include the highest byte. */
     private static byte[] few(byte[] bytes) {
         byte[] few = bytes.clone();
         for (int i = 0; i < few.length; i++) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What of section 5.9 needs time to pass, or an app whose rows lie in the wrong partition. */
+/** Tests the parts of section 5.9 that need time to pass, or rows stored in the wrong partition. */
 class ScansTest {
     private static final ReplyRows UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
@@ -117,7 +117,7 @@ class ScansTest {
                 .isEqualTo(NOT_FOUND);
     }
 
-    /** What it left open would keep the engine open, and no other could take its place. */
+    /** A leaked snapshot or cursor would keep the engine open, so that it could not be replaced. */
     @ParameterizedTest
     @ValueSource(strings = {"cursor", "seek"})
     void aScanThatCannotBeginLeavesNothingOpen(String damaged) throws InterruptedException {
@@ -187,7 +187,7 @@ class ScansTest {
                 .hasSize(40);
     }
 
-    /** The same, but that method of it, of its snapshots and of their cursors throws. */
+    /** Returns a proxy in which the named method throws, also on its snapshots and their cursors. */
     private static <T> T failing(Class<T> type, T target, String failingMethod) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {

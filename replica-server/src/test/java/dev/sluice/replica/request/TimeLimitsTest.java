@@ -27,7 +27,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Range reads that take too long give what they have; a client goes on from there. */
+/** Range reads that hit their time limit return a partial result, from which the client continues. */
 class TimeLimitsTest {
     private static final ReplyRows UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
@@ -40,7 +40,7 @@ class TimeLimitsTest {
     private final CrashableFileSystem files = new CrashableFileSystem();
     private Engine engine;
 
-    /** A clock by which a day passes whenever somebody looks. */
+    /** A clock that advances by a day on every read. */
     private static final class SlowTime implements Clock {
         private static final long DAY_MS = 86_400_000;
         private long nowMs;

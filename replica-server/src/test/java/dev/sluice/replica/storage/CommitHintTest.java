@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How far a log is replayed after the hint and the log came back from a loss of power, each as it reached the disk. */
+/** Tests how far a log is replayed after a power loss, when the hint and the log reached the disk independently. */
 class CommitHintTest {
     private static final Gpid GPID = new Gpid(1, 0);
     private static final Path PATH = Path.of("/replica");

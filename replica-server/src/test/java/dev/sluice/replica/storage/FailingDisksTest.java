@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of replicas when disks fail, are full, are missing, or give back other bytes than were written. */
+/** Tests replicas on disks that fail, are full, are missing, or return corrupt data. */
 class FailingDisksTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final Gpid Q = new Gpid(1, 1);
@@ -92,7 +92,7 @@ class FailingDisksTest {
 
         node.faults.mend();
         node.keepHouse();
-        node.keepHouse(); // the last error came before the disk was mended, and is noted after that
+        node.keepHouse(); // the last error occurred before the disk was repaired, but is recorded afterwards
 
         assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
         assertThat(node.replica(P).engine().get(key("late"))).isEqualTo(VALUE);
@@ -102,7 +102,7 @@ class FailingDisksTest {
         assertThat(node.replica(P).engine().get(key("late"))).isEqualTo(VALUE);
     }
 
-    /** Replicas of other disks are on the same loop. */
+    /** Replicas on other disks share the loop. */
     @Test
     void theLoopDoesNotWaitUntilADiskTakesHowFarTheLogIsCommitted() throws IOException {
         node.tell(P, 1, SELF, List.of());
@@ -126,7 +126,7 @@ class FailingDisksTest {
                 .isEqualTo(node.replica(P).committedDecree());
     }
 
-    /** As RocksDB after an error other than a full disk: it takes no writes until it is opened again. */
+    /** Like RocksDB after an error other than a full disk, the engine rejects writes until it is reopened. */
     @Test
     void anEngineThatTakesNoMoreWritesIsReadUntilTheDiskIsMendedAndThenOpenedAnewWithAllThatWasAcknowledged() {
         node.tell(P, 1, SELF, List.of());
@@ -156,7 +156,7 @@ class FailingDisksTest {
         assertThat(node.replica(P).engine().get(key("refused"))).isNull();
     }
 
-    /** Two partitions share a loop: the one whose engine is behind with its flushes does not hold up the other. */
+    /** Two partitions share a loop, and a write stall in one does not block the other. */
     @Test
     void aPartitionThatWaitsForItsEngineTellsItsClientsToTryAgainAndHoldsUpNobody() {
         node.tell(P, 1, SELF, List.of());
@@ -173,7 +173,7 @@ class FailingDisksTest {
         assertThat(node.put(P, key("2"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
     }
 
-    /** However seldom anybody looks at the disk. */
+    /** This holds however rarely the disk is measured. */
     @Test
     void writesAreRefusedBeforeTheyFillTheDisk() {
         node.tell(P, 1, SELF, List.of());
@@ -183,13 +183,13 @@ class FailingDisksTest {
             written++;
         }
 
-        // 9 of 10 MB may be written, and each row once to the log and once from memory.
+        // 9 of 10 MB may be written, and each row counts twice: for the log and for its flush.
         assertThat(written).isBetween(40, 45);
         assertThat(node.put(P, key("more"), value)).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
         assertThat(node.disks.refusal(node.replica(P).path())).contains("expected at least 10 %");
     }
 
-    /** A primary gives up for the disk of its load, and at the same time the leader takes the other member out. */
+    /** A primary fails on a disk error during a load, just as the leader removes the other member. */
     @Test
     void aMemberThatALoadTookOutComesBackOnceItIsTheLast() {
         node.tell(P, 1, SELF, List.of());
@@ -230,7 +230,7 @@ class FailingDisksTest {
         assertThat(node.report(P).getMessage()).contains("does not teach");
     }
 
-    /** It says nothing, so that the others go on without it; that its disk is nearly full would hold their writes up. */
+    /** The member appears unreachable, so the group continues without it. Reporting a nearly full disk would block writes. */
     @Test
     void aMemberWhoseDiskIsGoneAnswersNothingUntilItIsBack() {
         node.tell(P, 2, OTHER, List.of(SELF));
@@ -246,7 +246,7 @@ class FailingDisksTest {
         assertThat(prepare(3)).isEqualTo(ErrorCode.ERR_OK);
     }
 
-    /** What a beat of the primary is answered with. */
+    /** Sends an empty prepare and returns the reply's error code. */
     private ErrorCode prepare(long messageId) {
         ErrorCode[] answer = {ErrorCode.ERR_TIMEOUT};
         node.prepare(P, new Prepare(messageId, new Ballot(2), OTHER, List.of(), 0, false, 0, 0), new Responder<>() {
@@ -361,7 +361,7 @@ class FailingDisksTest {
         assertThat(node.files.exists(path)).isTrue();
     }
 
-    /** Neither taken for damaged nor copied anew: the copy would need the room that is lacking. */
+    /** The replica is neither treated as corrupt nor rebuilt, because a new copy would need more disk space. */
     @Test
     void aReplicaThatAFullDiskKeepsFromOpeningIsOpenedOnceThereIsRoom() throws IOException {
         node.tell(P, 1, SELF, List.of());
@@ -371,7 +371,7 @@ class FailingDisksTest {
         var closed = node.replicas.closeAll();
         node.time.advance(1_000);
         closed.join();
-        flip(path.resolve("log"), 40); // in place of what cannot be written
+        flip(path.resolve("log"), 40); // simulates a failure to write
         node.restart(false, false, DISK1, DISK2);
 
         node.tell(P, 2, OTHER, List.of(), SELF);
@@ -389,7 +389,7 @@ class FailingDisksTest {
         assertThat(aside(path, ".err")).isEmpty();
     }
 
-    /** The leader does not name it any more, as others have taken its place. */
+    /** The leader no longer lists the replica, because others have replaced it. */
     @Test
     void aReplicaThatNobodyAsksForIsOpenedToo() throws IOException {
         node.tell(P, 1, SELF, List.of());

@@ -36,7 +36,7 @@ final class FlusherTest {
 
     private final List<Long> durable = new ArrayList<>();
 
-    /** B.1: what a publish has staged is deleted once it is durable; a flush that failed once must not keep it for ever. */
+    /** B.1: staged files are deleted once their publish is durable, so one failed flush must not keep them forever. */
     @Test
     void whatIsWantedDurableIsFlushedUntilItIs() throws Exception {
         files.createDirectories(DIRECTORY);
@@ -70,7 +70,7 @@ final class FlusherTest {
             }
             assertThat(durable).containsExactly(1L);
             assertThat(flushes).hasValue(3);
-            // What took the engine's place stands behind it.
+            // The replacement engine is at an earlier decree.
             flusher.onInstalled(0);
             flusher.flushSoon(1);
             flusher.onTick(engine);
@@ -79,7 +79,7 @@ final class FlusherTest {
         }
     }
 
-    /** A restart replays only what neither this nor the engine itself has flushed. */
+    /** A restart replays only what neither the flusher nor the engine itself has flushed. */
     @Test
     void whatTheEngineFlushesByItselfIsNoMoreToBeReplayed() throws Exception {
         files.createDirectories(DIRECTORY);
@@ -119,7 +119,7 @@ final class FlusherTest {
                 decree, new Ballot(1), decree, new Change.Rows(List.of(new Change.RowChange(new byte[] {1}, MIB))));
     }
 
-    /** What a learner is taught from stays in the log, but not for ever. */
+    /** The part of the log that a learner needs is retained, up to a limit. */
     @Test
     void theLogIsKeptForALearnerUntilItIsTooMuch() throws Exception {
         files.createDirectories(DIRECTORY);

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A server that went back to an earlier release keeps what the later one wrote, until that is there again. */
+/** A downgraded server leaves the data of the newer release untouched until it is upgraded again. */
 class LaterReleaseTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final Path REPLICA = DISK1.path().resolve("1.0");

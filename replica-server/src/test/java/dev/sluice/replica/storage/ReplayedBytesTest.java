@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How much a restart would replay is known, and bounded also where no run lasts until the next flush. */
+/** The amount that a restart would replay is tracked, and stays bounded even if the server always restarts before a flush. */
 class ReplayedBytesTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final int VALUE_BYTES = 100_000;
@@ -42,7 +42,7 @@ class ReplayedBytesTest {
         assertThat(node.disks.unflushedBytes()).isZero();
     }
 
-    /** As a process that is killed. */
+    /** Simulates a killed process. */
     private static void endWithoutFlush(OneNode node) {
         node.enginesBreak = true;
         var ended = node.replicas.closeAll();

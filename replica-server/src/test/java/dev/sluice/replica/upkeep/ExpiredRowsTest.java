@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expired rows go away in the background. */
+/** Expired rows are removed in the background. */
 class ExpiredRowsTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final int INTERVAL_MS = 60_000;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How many generations stay is the app's decision before it is the server's. */
+/** The app's envs override the server's options for the retention of generations. */
 class KeptGenerationsTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final long DAY_MS = 86_400_000;

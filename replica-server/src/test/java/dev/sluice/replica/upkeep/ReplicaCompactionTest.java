@@ -32,7 +32,7 @@ class ReplicaCompactionTest {
     private static final String TRIGGER = "manual_compact.once.trigger_time";
     private static final long DAY_MS = 86_400_000;
 
-    /** What runs until the test lets it end. */
+    /** Compactions that were started and wait for the test to run them. */
     private final Deque<Runnable> started = new ArrayDeque<>();
 
     private OneNode node;
