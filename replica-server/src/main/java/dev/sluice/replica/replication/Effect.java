@@ -121,7 +121,7 @@ public sealed interface Effect {
     enum Lesson {
         /** Rejected: this replica is not a serving primary under that ballot, or the requester is not a learner. */
         REFUSE,
-        /** Send a checkpoint, because the learner's data is unusable or the log starts too late. */
+        /** Send a checkpoint, because the learner's data is unusable or ahead of the primary's commit point. */
         CHECKPOINT,
         /**
          * Send as many of the missing committed mutations as fit; {@link Role#onTaught} reports how many. Falls back to a checkpoint if the

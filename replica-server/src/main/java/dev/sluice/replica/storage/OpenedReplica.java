@@ -111,8 +111,7 @@ public record OpenedReplica(
         List<Mutation> behind = new ArrayList<>();
         long next = engine.appliedDecree() + 1;
         if (next < log.firstDecree()) {
-            // The log is trimmed only behind a flush. A MANIFEST that is cut at a record boundary opens without an
-            // error.
+            // The log is trimmed only after a flush. A MANIFEST truncated at a record boundary opens without an error.
             throw new EngineException(
                     EngineException.Kind.DAMAGE,
                     "the engine has lost flushed data: it is at decree " + (next - 1) + ", and the log starts at "
