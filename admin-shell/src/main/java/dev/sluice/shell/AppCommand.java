@@ -2,7 +2,7 @@ package dev.sluice.shell;
 
 import picocli.CommandLine.Parameters;
 
-/** A command about one app, which is its first word. */
+/** Base class for commands whose first argument is an app name. */
 abstract class AppCommand extends SessionCommand {
     @Parameters(paramLabel = "<app_name>")
     String app;

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Apps: make, drop, recall, rename, list. */
+/** Commands that create, drop, recall, rename, list and select apps. */
 final class AppCommands {
     private AppCommands() {}
 

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The generations of rows that an app's primaries keep.
+ * The generations that an app's primaries retain.
  *
- * @param partitions by index: what that partition keeps, by id
+ * @param partitions each partition's generations, keyed by partition index and then by generation id
  */
 record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>> partitions) {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -26,13 +26,13 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
     /**
      * One generation of one partition.
      *
-     * @param writes rows written since it became current; 0 if it is not
-     * @param replacedBy id of the load or rollback that last ended its service; 0 if it is current, or if that was not recorded
-     * @param empty it is not current and is known to hold no rows
+     * @param writes rows written since this generation became current; 0 if it is not current
+     * @param replacedBy id of the load or rollback that last replaced it; 0 if it is current or the id was not recorded
+     * @param empty true if the generation is not current and is known to hold no rows
      */
     record Generation(boolean current, long writes, long replacedBy, boolean empty) {}
 
-    /** Asks every primary; {@link ShellFailure} if one of them cannot be asked or does not answer so. */
+    /** Queries every primary. Throws {@link ShellFailure} if a partition has no primary or a reply is unusable. */
     static AppGenerations ask(AdminClient admin, String app) {
         QueryConfigResponse config = admin.queryConfig(app);
         SortedMap<Integer, SortedMap<Long, Generation>> found = new TreeMap<>();
@@ -76,7 +76,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         }
     }
 
-    /** The generation that every partition served before its current one; {@link ShellFailure} if that is gone or uncertain. */
+    /** Returns the generation that all partitions served before the current one. Throws {@link ShellFailure} if gone or ambiguous. */
     long previous() {
         TreeSet<Long> found = new TreeSet<>();
         partitions.forEach((index, kept) -> found.add(previous(index, kept)));
@@ -119,7 +119,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
                 + "; choose a generation from query_generations and name it with -g");
     }
 
-    /** {@link ShellFailure} if a partition does not keep that generation. */
+    /** Throws {@link ShellFailure} unless every partition retains the generation. */
     void requireKept(long id) {
         if (!everywhere().contains(id)) {
             throw new ShellFailure("generation " + id + " is not kept by every partition of app '" + app
@@ -127,7 +127,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         }
     }
 
-    /** Rows written to the current generation since it became that, in all partitions that another one would hide. */
+    /** Returns how many rows written to the current generations would be hidden by a rollback to generation {@code id}. */
     long writesHiddenBy(long id) {
         return partitions.values().stream()
                 .flatMap(kept -> kept.entrySet().stream())

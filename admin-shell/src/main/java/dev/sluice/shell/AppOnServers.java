@@ -6,7 +6,7 @@ import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code -n} and {@code -a}: replica servers that a command asks for what they have of one app, or of all. */
+/** The {@code -n} and {@code -a} options, which select the replica servers to query and optionally one app. */
 final class AppOnServers {
     @Mixin
     private ReplicaServers servers;
@@ -23,7 +23,7 @@ final class AppOnServers {
         return app;
     }
 
-    /** As {@link ReplicaServers#ask} does; with all apps every server has an answer. */
+    /** Delegates to {@link ReplicaServers#ask}. If no app is selected, every server is expected to return a result. */
     <T> ReplicaServers.Answers<T> ask(ShellSession session, Function<HostPort, Optional<T>> question) {
         return servers.ask(session, app.isEmpty() ? "" : "a replica of '" + app + "'", question);
     }

@@ -5,7 +5,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** What an app should be: its replica count, its flags. */
+/** Commands that get and set an app's replica count and flags. */
 final class AppSettingCommands {
     private AppSettingCommands() {}
 

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The making of checkpoints of apps. */
+/** Commands that start, query, pause, resume and cancel app checkpoints. */
 final class CheckpointCommands {
     private CheckpointCommands() {}
 
@@ -20,7 +20,7 @@ final class CheckpointCommands {
                 new Start(session), new Query(session), new Pause(session), new Resume(session), new Cancel(session));
     }
 
-    /** Watches a checkpoint to its end: done if it is complete. */
+    /** Shows the progress of an app checkpoint until it ends or the user interrupts. Throws if the checkpoint failed. */
     private static int watch(ShellSession session, JsonOption json, OperationId checkpoint) {
         Supplier<Optional<CheckpointStatus>> query = session.tracker().followCheckpoint(checkpoint);
         CheckpointStatus end = Watch.until(

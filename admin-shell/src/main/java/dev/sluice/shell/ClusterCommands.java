@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The cluster and its nodes. */
+/** Commands that show the cluster and its nodes, and get or set the meta function level. */
 final class ClusterCommands {
     private ClusterCommands() {}
 
@@ -101,7 +101,7 @@ final class ClusterCommands {
             return releases;
         }
 
-        /** A server that does not answer is shown all the same, and says why there. */
+        /** Returns the node's release, or the error message in its place if the node does not respond. */
         private Release release(HostPort node) {
             try {
                 JsonNode info = JSON.readTree(session.admin().remoteCommand(node, ServerInfo.COMMAND, List.of()));
@@ -122,7 +122,7 @@ final class ClusterCommands {
         }
     }
 
-    /** How much the meta leader does by itself. */
+    /** The meta function level, which controls whether the leader repairs and balances automatically. */
     enum Level {
         STOPPED,
         BLIND,

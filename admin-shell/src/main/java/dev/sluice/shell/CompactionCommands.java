@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Compactions that an operator asks for. */
+/** Commands that start and query manual compactions. */
 final class CompactionCommands {
     private static final int ALL = 100;
 
@@ -21,7 +21,7 @@ final class CompactionCommands {
         return List.of(new Start(session), new Query(session));
     }
 
-    /** What both take. */
+    /** The app option shared by both commands. */
     private static final class AppOption {
         @Option(
                 names = {"-a", "--app_name"},
@@ -34,7 +34,7 @@ final class CompactionCommands {
         }
     }
 
-    /** Watches it to its end, or as long as nobody interrupts. As JSON there is only how it ended. */
+    /** Shows progress until the compaction ends or the user interrupts. JSON output contains only the final status. */
     private static int watch(ShellSession session, JsonOption json, OperationId compaction) {
         Supplier<Optional<Compaction>> query = session.tracker().followCompaction(compaction);
         Compaction end = Watch.until(

@@ -2,12 +2,12 @@ package dev.sluice.shell;
 
 import java.io.Console;
 
-/** Whether a person is at the other end. */
+/** Detects whether the process runs on an interactive terminal. */
 public final class ConsoleCheck {
     private ConsoleCheck() {}
 
     /** True if standard input and output are a terminal. */
-    // From Java 22 on there is a console without a terminal too; it has a method that says so.
+    // Since Java 22 a console can exist without a terminal; Console.isTerminal() tells the two cases apart.
     @SuppressWarnings("SystemConsoleNull")
     public static boolean isTerminal() {
         Console console = System.console();

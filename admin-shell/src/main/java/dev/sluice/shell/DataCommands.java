@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Rows of the app in use. Keys and values are text; {@code \xNN} stands for a byte, {@code \\} for a backslash. */
+/** Commands that read and write rows. In keys and values, {@code \xNN} is a byte and {@code \\} a backslash. */
 final class DataCommands {
     private static final String ESCAPES = "Keys and values: text; \\xNN is a byte, \\\\ a backslash.";
 
@@ -35,7 +35,7 @@ final class DataCommands {
                 new Count(session));
     }
 
-    /** What every command on one row takes. */
+    /** The key arguments shared by all single-row commands. */
     private static final class RowKey {
         @Parameters(index = "0", paramLabel = "<hash_key>")
         private String hashKey;

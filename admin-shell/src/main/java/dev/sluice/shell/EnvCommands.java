@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Environment variables of the app in use. */
+/** Commands that get, set and delete the envs of the current app. */
 final class EnvCommands {
     private EnvCommands() {}
 
@@ -87,7 +87,7 @@ final class EnvCommands {
         @ArgGroup(multiplicity = "1")
         private Which which = new Which();
 
-        /** All, or some. */
+        /** Selects either all envs or those with a prefix. */
         private static final class Which {
             @Option(
                     names = {"-a", "--all"},

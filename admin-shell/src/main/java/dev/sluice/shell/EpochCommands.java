@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Epochs: moments at which all partitions of an app can be read together. */
+/** Commands that mark, list, keep and release epochs, the points at which an app has a snapshot across all partitions. */
 final class EpochCommands {
     private EpochCommands() {}
 

@@ -5,14 +5,14 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Figures as a person reads them. */
+/** Formats sizes, durations and progress in human-readable form. */
 public final class Figures {
     private static final Pattern TIME = Pattern.compile("([1-9][0-9]{0,6})([mhd])");
     private static final int BAR_WIDTH = 30;
 
     private Figures() {}
 
-    /** {@code 12.3 MiB}. */
+    /** Formats a size, such as {@code 12.3 MiB}. */
     public static String bytes(long bytes) {
         String[] units = {"B", "KiB", "MiB", "GiB", "TiB"};
         int unit = 0;
@@ -26,19 +26,19 @@ public final class Figures {
                 : String.format(Locale.ROOT, "%.1f %s", number, units[unit]);
     }
 
-    /** {@code 1:02} or {@code 1:02:03}. */
+    /** Formats a duration as {@code 1:02} or {@code 1:02:03}. */
     public static String duration(long seconds) {
         return seconds < 3600
                 ? String.format(Locale.ROOT, "%d:%02d", seconds / 60, seconds % 60)
                 : String.format(Locale.ROOT, "%d:%02d:%02d", seconds / 3600, seconds / 60 % 60, seconds % 60);
     }
 
-    /** {@code 12.3 MiB/s ETA 1:02}; without the time if that is -1. */
+    /** Formats a rate, such as {@code 12.3 MiB/s ETA 1:02}. The ETA is omitted if {@code secondsLeft} is -1. */
     static String speed(long bytesPerSecond, long secondsLeft) {
         return bytes(bytesPerSecond) + "/s" + (secondsLeft < 0 ? "" : " ETA " + duration(secondsLeft));
     }
 
-    /** {@code 90m}, {@code 6h} or {@code 7d}. Throws {@link ShellFailure} for anything else. */
+    /** Parses a duration such as {@code 90m}, {@code 6h} or {@code 7d}. Throws {@link ShellFailure} for anything else. */
     static Duration time(String option, String text) {
         Matcher parts = TIME.matcher(text);
         if (!parts.matches()) {
@@ -52,7 +52,7 @@ public final class Figures {
         };
     }
 
-    /** In the largest unit that fits. */
+    /** Formats a duration in the largest unit that divides it evenly. */
     static String time(Duration time) {
         long minutes = time.toMinutes();
         if (time.toSeconds() % 60 != 0) {
@@ -61,12 +61,12 @@ public final class Figures {
         return minutes % 1440 == 0 ? minutes / 1440 + "d" : minutes % 60 == 0 ? minutes / 60 + "h" : minutes + "m";
     }
 
-    /** {@code [###############---------------] 50%}. */
+    /** Formats a progress bar, such as {@code [###############---------------] 50%}. */
     static String progress(int percent) {
         return "[" + bar(percent, BAR_WIDTH) + "] " + percent + "%";
     }
 
-    /** A bar of that many characters. */
+    /** Returns a bar that is {@code width} characters wide. */
     static String bar(int percent, int width) {
         int filled = Math.max(0, Math.min(width, percent * width / 100));
         return "#".repeat(filled) + "-".repeat(width - filled);

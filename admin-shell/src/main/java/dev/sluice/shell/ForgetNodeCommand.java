@@ -6,7 +6,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Takes a replica server off the cluster's list. */
+/** Removes a decommissioned replica server from the cluster's node list. */
 @Command(
         name = "forget_node",
         description = {

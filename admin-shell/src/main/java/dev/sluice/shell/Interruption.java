@@ -3,21 +3,21 @@ package dev.sluice.shell;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Ctrl-C at the prompt: ends what is being watched, not the shell. */
+/** Delivers Ctrl-C to the running command, so that it stops waiting while the shell keeps running. */
 final class Interruption {
     private final Semaphore asked = new Semaphore(0);
 
-    /** Somebody pressed Ctrl-C. */
+    /** Signals that the user pressed Ctrl-C. */
     void ask() {
         asked.release();
     }
 
-    /** Forgets what was asked before. */
+    /** Discards pending interrupts. */
     void reset() {
         asked.drainPermits();
     }
 
-    /** Waits that long; true if it was cut short. */
+    /** Waits up to {@code millis}. Returns true if interrupted. */
     boolean await(long millis) {
         try {
             return asked.tryAcquire(millis, TimeUnit.MILLISECONDS);

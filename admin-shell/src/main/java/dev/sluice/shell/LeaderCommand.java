@@ -6,13 +6,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
 import java.util.List;
 
-/** Remote commands that only the meta leader answers, with JSON. */
+/** Runs remote commands that only the meta leader handles and that return JSON. */
 final class LeaderCommand {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private LeaderCommand() {}
 
-    /** The answer. Throws {@link ShellFailure} if the leader refuses, with its reason. */
+    /** Returns the parsed response. Throws {@link ShellFailure} with the leader's reason if it rejects the command. */
     static JsonNode ask(ShellSession session, String command, List<String> arguments) {
         String leader = session.admin().clusterInfo().getOrDefault("primary_meta_server", "");
         if (leader.isEmpty()) {

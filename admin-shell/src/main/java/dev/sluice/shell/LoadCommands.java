@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Bulk load, with the flags and words of the Pegasus shell. */
+/** Bulk load commands, with the same flags and messages as the Pegasus shell. */
 final class LoadCommands {
     private LoadCommands() {}
 
@@ -39,7 +39,7 @@ final class LoadCommands {
                 new Rollback(session));
     }
 
-    /** What every command on a load takes. */
+    /** The app option shared by all load commands. */
     private static final class AppOption {
         @Option(
                 names = {"-a", "--app_name"},
@@ -59,7 +59,7 @@ final class LoadCommands {
         return value;
     }
 
-    /** Says that it succeeded; a refusal is said in the words of the Pegasus shell. */
+    /** Runs the call and prints its result. A rejection is printed in the Pegasus shell's error format. */
     private static int attempt(ShellSession session, JsonOption json, String verb, Supplier<String> call) {
         try {
             session.say(json, call.get());
@@ -105,7 +105,7 @@ final class LoadCommands {
         return Shell.FAILED;
     }
 
-    /** Watches a load to its end: done if it succeeded. As JSON there is only how it ended. */
+    /** Shows progress until the load ends or the user interrupts; fails if the load did. JSON output has only the final status. */
     static int watch(ShellSession session, JsonOption json, OperationId load) {
         Clock clock = new SystemClock();
         RateMeter percentMeter = new RateMeter();

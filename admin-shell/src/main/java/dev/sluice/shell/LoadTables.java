@@ -11,12 +11,12 @@ import java.util.function.Function;
 
 /** The tables of {@code query_bulk_load_status}. */
 final class LoadTables {
-    /** Stands for all partitions. */
+    /** Partition index that selects all partitions. */
     static final int ALL = -1;
 
     private LoadTables() {}
 
-    /** @param partitionIndex or {@link #ALL} */
+    /** @param partitionIndex the partition to show, or {@link #ALL} */
     static TextTable[] of(LoadStatus status, int partitionIndex, boolean detailed) {
         List<TextTable> tables = new ArrayList<>();
         if (detailed && partitionIndex == ALL) {

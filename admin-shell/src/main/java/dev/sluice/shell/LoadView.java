@@ -14,18 +14,18 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/** One look at a load, as lines of text: the app, then its partitions, those with work left first. */
+/** Renders a load's status as text: a headline for the app, then the partitions, unfinished ones first. */
 final class LoadView {
     private static final int PARTITIONS_SHOWN_MAX = 16;
 
     private final LoadStatus status;
     private final Optional<LoadStatus.Transfer> transfer;
-    /** Why partitions are not further, by index. */
+    /** The reason each waiting partition is blocked, by partition index. */
     private final Map<Integer, String> waiting;
 
     private final RateMeter percentMeter;
 
-    /** @param percentMeter measures {@link #percent}, for a server that tells no rate */
+    /** @param percentMeter tracks the rate of {@link #percent}; used if the server reports no transfer rate */
     LoadView(LoadStatus status, RateMeter percentMeter) {
         this.status = status;
         this.transfer = status.details().flatMap(LoadStatus.Details::transfer);
@@ -33,7 +33,7 @@ final class LoadView {
         this.percentMeter = percentMeter;
     }
 
-    /** Shows all lines on a terminal. Elsewhere it shows the headline when the status or a tenth of the progress has changed. */
+    /** Shows all lines on a terminal. Otherwise prints the headline at each status change and every 10% of progress. */
     void showOn(ProgressDisplay display) {
         // A failed load ends only after its cleanup, and reports the reason then.
         boolean hasFailed = status.isEnded() && status.status() != BulkLoadStatus.BLS_SUCCEED;
@@ -45,7 +45,7 @@ final class LoadView {
         }
     }
 
-    /** {@code orders BLS_DOWNLOADING [####----] 50% 12.3 MiB/s ETA 0:12}. */
+    /** Returns a line such as {@code orders BLS_DOWNLOADING [####----] 50% 12.3 MiB/s ETA 0:12}. */
     String headline() {
         StringBuilder line = new StringBuilder(status.app() + " " + status.status());
         if (status.loading()) {
@@ -59,7 +59,7 @@ final class LoadView {
         return line.toString();
     }
 
-    /** The headline, what the server adds, and at most that many lines about partitions. */
+    /** Returns the headline, the server's note, and up to {@code partitionsMax} partition lines. */
     List<String> lines(int partitionsMax) {
         List<String> lines = new ArrayList<>();
         lines.add(headline());
@@ -79,7 +79,7 @@ final class LoadView {
         return lines;
     }
 
-    /** How far the present step of the load is. */
+    /** Returns the progress of the load's current phase. */
     int percent() {
         return switch (status.status()) {
             case BLS_INGESTING -> status.ingestPercent();
@@ -88,7 +88,7 @@ final class LoadView {
         };
     }
 
-    /** What no line of a partition says. */
+    /** Returns details that the partition lines do not cover. */
     private static String note(LoadStatus.Details details) {
         return details.moreWaiting() > 0 ? details.moreWaiting() + " more partitions wait" : details.note();
     }
@@ -130,7 +130,7 @@ final class LoadView {
                 .stripTrailing();
     }
 
-    /** How much of it is copied; once it ingests that says nothing any more. */
+    /** Returns the partition's download percentage, or an empty string during ingestion, when it is meaningless. */
     private String progress(int index, LoadStatus.Partition partition) {
         if (isDone(index)) {
             return "100%";

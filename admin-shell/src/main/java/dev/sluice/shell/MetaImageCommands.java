@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Images of the meta state. */
+/** Commands that trigger a meta image and show its status. */
 final class MetaImageCommands {
     private MetaImageCommands() {}
 

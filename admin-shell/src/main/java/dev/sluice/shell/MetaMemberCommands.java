@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Who is in the meta group, and changes of it while it runs. */
+/** Commands that show the meta group's membership and change it online. */
 final class MetaMemberCommands {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ADD = "meta.add-member";
@@ -58,7 +58,7 @@ final class MetaMemberCommands {
         }
     }
 
-    /** A change that is wanted until it is so. */
+    /** Options and retry loop shared by the membership changes. */
     private static final class Wanted {
         @Mixin
         private JsonOption json;
@@ -70,7 +70,7 @@ final class MetaMemberCommands {
                 description = "Give up after this time (default: ${DEFAULT-VALUE}).")
         private int timeoutS;
 
-        /** Says it to the leader, whoever that is, until it is done; returns what the leader says then. */
+        /** Resends the command to the current leader until the change completes, and returns the leader's final message. */
         private String untilDone(ShellSession session, String command, HostPort server) {
             long startNs = System.nanoTime();
             AtomicReference<String> printed = new AtomicReference<>("");
@@ -204,7 +204,7 @@ final class MetaMemberCommands {
                 .path("members");
     }
 
-    /** While another server takes the lead there may be no answer. */
+    /** Sends the command once. A client error counts as "in progress", because a leader election may be under way. */
     private static JsonNode say(ShellSession session, String command, HostPort server) {
         try {
             return parse(session.admin().remoteCommand(leader(session), command, List.of(server.toString())));

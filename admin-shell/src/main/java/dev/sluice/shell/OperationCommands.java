@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What an operator does with partitions by hand. */
+/** Commands for manual partition operations: moves, membership proposals, diagnosis and recovery. */
 final class OperationCommands {
     static final String GPID = "<app_id.partition_index>";
     private static final String NODE = "<host:port>";
@@ -49,7 +49,7 @@ final class OperationCommands {
         }
     }
 
-    /** Moves by the names that the shell of Pegasus has for them. */
+    /** Move types, named as in the Pegasus shell. */
     enum Kind {
         MOVE_PRI,
         COPY_PRI,
@@ -102,7 +102,7 @@ final class OperationCommands {
         }
     }
 
-    /** Changes by the names that the shell of Pegasus has for them. */
+    /** Configuration change types, named as in the Pegasus shell. */
     enum Change {
         ASSIGN_PRIMARY,
         UPGRADE_TO_PRIMARY,

@@ -10,7 +10,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Backup policies, with the flags of the Pegasus shell: schedules of checkpoints that several apps have in common. */
+/** Backup policy commands, with the Pegasus shell's flags. A policy is a checkpoint schedule shared by several apps. */
 final class PolicyCommands {
     private PolicyCommands() {}
 
@@ -24,7 +24,7 @@ final class PolicyCommands {
                 new Ls(session));
     }
 
-    /** A command about one policy. */
+    /** Base class for commands that operate on one policy. */
     private abstract static class PolicyCommand extends SessionCommand {
         @Option(
                 names = {"-p", "--policy_name"},
@@ -149,7 +149,7 @@ final class PolicyCommands {
         }
     }
 
-    /** Whether a policy writes anything. */
+    /** Commands that enable and disable a policy. */
     private static final class Switch {
         @Command(name = "disable_backup_policy", description = "Writes no checkpoints of a policy for now.")
         private static final class Off extends PolicyCommand {

@@ -50,7 +50,7 @@ public final class ProgressDisplay implements AutoCloseable {
         }
     }
 
-    /** Prints a line that stays, also on a terminal. */
+    /** Prints a permanent line that later progress updates do not erase. */
     synchronized void println(String line) {
         erase();
         out.println(line);
@@ -60,9 +60,8 @@ public final class ProgressDisplay implements AutoCloseable {
     private void render(List<String> lines) {
         if (isTerminal) {
             erase();
-            // A wrapped line would count twice when the cursor moves up. The cursor stays in the last line, so a log
-            // message that
-            // arrives in between continues that line and is not erased with it.
+            // Wrapping is disabled because it would break the line count used to erase. The cursor stays on the last
+            // line, so an interleaved log message continues that line and is not erased with it.
             out.print(WRAP_OFF + String.join(System.lineSeparator(), lines) + WRAP_ON);
             linesOnScreen = lines.size();
         } else {

@@ -13,7 +13,7 @@ import org.jline.terminal.Terminal;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
 
-/** The prompt: lines with history and completion, until {@code exit} or Ctrl-D. Ctrl-C ends what is watched. */
+/** The interactive prompt, with history and completion. {@code exit} or Ctrl-D leaves it; Ctrl-C stops watching an operation. */
 final class Prompt {
     private static final int HISTORY_LINES_MAX = 2000;
 
@@ -64,7 +64,7 @@ final class Prompt {
                 .completer(new ShellCompleter(shell))
                 .variable(LineReader.HISTORY_FILE, history)
                 .variable(LineReader.HISTORY_SIZE, HISTORY_LINES_MAX)
-                // Otherwise a '!' in a value would be replaced by an old line.
+                // Otherwise a '!' in a value would trigger history expansion.
                 .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                 .build();
     }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Commands about the shell itself; help comes from picocli. */
+/** Commands that control the shell itself. Picocli provides help. */
 final class PromptCommands {
     private PromptCommands() {}
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Remote commands on servers. The answer is JSON: what each server said, and how many did. */
+/** Runs remote commands on servers, and prints each server's response and the success and failure counts as JSON. */
 final class RemoteCommand {
     private static final String NAME = "remote_command";
     private static final String META = "meta-server";
@@ -31,7 +31,7 @@ final class RemoteCommand {
         return List.of(new Run(session), new Info(session), new Stat(session), new FlushLog(session));
     }
 
-    /** Lets options behind the name of the remote command go to the remote command. */
+    /** Passes options that follow the remote command's name to that command instead of parsing them. */
     static void keepWordsOfTheCommand(CommandLine shell) {
         CommandLine command = shell.getSubcommands().get(NAME);
         if (command != null) {
@@ -39,7 +39,7 @@ final class RemoteCommand {
         }
     }
 
-    /** Which servers. */
+    /** Options that select the target servers. */
     private static final class Targets {
         @Option(
                 names = {"-t", "--node_type"},
@@ -54,7 +54,7 @@ final class RemoteCommand {
                 description = "These servers instead.")
         private String list;
 
-        /** Servers and their roles. */
+        /** Returns the role of each selected server. */
         private Map<HostPort, String> find(AdminClient admin) {
             Map<HostPort, String> roles = new TreeMap<>();
             admin.listNodes().keySet().forEach(node -> roles.put(node, REPLICA));
@@ -192,7 +192,7 @@ final class RemoteCommand {
         return failed == 0 ? Shell.DONE : Shell.FAILED;
     }
 
-    /** The text, or what it says as JSON. */
+    /** Returns the parsed value if the text is a JSON object or array, otherwise the text itself. */
     private static Object parsed(String text) {
         if (!text.startsWith("{") && !text.startsWith("[")) {
             return text;

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What replica servers have, as each of them says itself: disks, replicas, decrees. */
+/** Commands that query replica servers directly for their disks, replicas and decrees. */
 final class ReplicaServerCommands {
     private ReplicaServerCommands() {}
 

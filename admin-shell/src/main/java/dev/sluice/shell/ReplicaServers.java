@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
-/** {@code -n}: the replica servers that a command asks, one after the other. */
+/** The {@code -n} option, which selects the replica servers that a command queries sequentially. */
 final class ReplicaServers {
     @Option(
             names = {"-n", "--node"},
@@ -23,19 +23,19 @@ final class ReplicaServers {
     private String nodes;
 
     /**
-     * What the servers said.
+     * The servers' responses.
      *
-     * @param byServer without those that have nothing of what is wanted
-     * @param code how the command ends
+     * @param byServer omits servers that have no matching data
+     * @param code the command's exit code
      */
     record Answers<T>(Map<HostPort, T> byServer, int code) {}
 
     /**
-     * Asks each server. One that fails is told, and does not hide the others. Throws {@link ShellFailure} if none fails and
-     * none has what is wanted.
+     * Queries each server. A failure is printed and does not stop the remaining queries. Throws {@link ShellFailure} if no query fails and
+     * no server has matching data.
      *
-     * @param wanted for that sentence; empty: nothing in particular, so that every server has an answer
-     * @param question empty, or the failure {@code ERR_OBJECT_NOT_FOUND} if something is wanted: the server has nothing of it
+     * @param wanted describes the data in that error message; empty if every server is expected to return a result
+     * @param question returns empty if the server has no match; {@code ERR_OBJECT_NOT_FOUND} means the same if {@code wanted} is set
      */
     <T> Answers<T> ask(ShellSession session, String wanted, Function<HostPort, Optional<T>> question) {
         List<HostPort> servers = find(session.admin());

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** All rows of the app in use, and where a row belongs. */
+/** Commands that scan or count the rows of the current app, and show the partition of a key. */
 final class ScanCommands {
     private ScanCommands() {}
 

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Checkpoints that are written by themselves. */
+/** Commands that manage schedules for automatic app checkpoints. */
 final class ScheduleCommands {
     private ScheduleCommands() {}
 

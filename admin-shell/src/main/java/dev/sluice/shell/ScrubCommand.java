@@ -102,7 +102,7 @@ final class ScrubCommand extends SessionCommand {
         return members;
     }
 
-    /** Asks again for the replicas that are still running. */
+    /** Polls the replicas whose scrub is still running. */
     private void refresh(List<Result> results) {
         Map<HostPort, List<Gpid>> running = new TreeMap<>();
         results.stream()

@@ -2,11 +2,11 @@ package dev.sluice.shell;
 
 import java.nio.file.Path;
 
-/** Places that are named in the shell, and looked for by servers. */
+/** Converts a location entered in the shell to one that servers can resolve. */
 final class ServerPath {
     private ServerPath() {}
 
-    /** A URI as it is; a path of this machine from its beginning, for the servers are started elsewhere. */
+    /** Returns a URI unchanged and makes a local path absolute, because servers have a different working directory. */
     static String of(String text) {
         return text.contains("://") || text.startsWith("file:")
                 ? text

@@ -3,7 +3,7 @@ package dev.sluice.shell;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
-/** A command that works with the session's cluster, and can answer in JSON. */
+/** Base class for commands that use the session's cluster and support JSON output. */
 abstract class SessionCommand implements Callable<Integer> {
     final ShellSession session;
 

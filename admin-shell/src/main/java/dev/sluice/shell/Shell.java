@@ -11,7 +11,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Runs lines: each command with its words, until one fails. */
+/** Parses input lines and executes their commands, stopping at the first failure. */
 final class Shell {
     static final int DONE = 0;
     static final int FAILED = 1;
@@ -123,7 +123,7 @@ final class Shell {
         return FAILED;
     }
 
-    /** True if the shell prints JSON everywhere, or that command was given its option. */
+    /** Returns true if JSON output is enabled for the session or for this command. */
     private boolean asksForJson(CommandLine command) {
         OptionSpec option = command.getCommandSpec().findOption("--json");
         boolean given = option != null && Boolean.TRUE.equals(option.getValue());

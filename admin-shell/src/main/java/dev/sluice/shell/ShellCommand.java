@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice shell}: a prompt on a terminal; with {@code -c}, or lines on standard input, without one. */
+/** The {@code sluice shell} command. Interactive on a terminal; otherwise runs commands from {@code -c} or standard input. */
 @Command(
         name = "shell",
         description = "Administers a cluster and reads and writes rows, at a prompt or one command at a time.",
@@ -102,7 +102,7 @@ public final class ShellCommand implements Callable<Integer> {
         return Shell.DONE;
     }
 
-    /** Lines of a script; the first that fails ends it. */
+    /** Runs a script from standard input, stopping at the first line that fails. */
     private static int runInput(Shell shell) throws IOException {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Completes names of commands, their options, and names of apps where a command takes one. */
+/** Tab completion for command names, options and app names. */
 final class ShellCompleter implements Completer {
     private static final Logger LOG = LoggerFactory.getLogger(ShellCompleter.class);
     private static final Set<String> TAKE_AN_APP = Set.of("app", "use", "drop", "rename");
@@ -35,7 +35,7 @@ final class ShellCompleter implements Completer {
                 .forEach(word -> candidates.add(new Candidate(word)));
     }
 
-    /** What may follow those words, where the next begins like that. */
+    /** Returns the completions that can follow the words in {@code before} and start with {@code begun}. */
     List<String> completions(List<String> before, String begun) {
         if (before.isEmpty()) {
             return startingWith(begun, shell.commands().getSubcommands().keySet().stream());

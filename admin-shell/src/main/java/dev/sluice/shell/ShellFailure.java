@@ -1,6 +1,6 @@
 package dev.sluice.shell;
 
-/** A command that cannot be carried out as it was asked. The message says what to do. */
+/** Thrown when a command cannot be executed as given. The message tells the user what to do. */
 final class ShellFailure extends RuntimeException {
     ShellFailure(String message) {
         super(message);

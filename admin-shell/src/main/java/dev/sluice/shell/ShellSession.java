@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** What the commands of one shell share: the client, the table in use, where to print. */
+/** State shared by the commands of one shell: the client, the current table and the output streams. */
 final class ShellSession {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
@@ -71,7 +71,7 @@ final class ShellSession {
         return zone;
     }
 
-    /** A moment since 1970, in the zone of this shell. */
+    /** Formats a Unix timestamp in the shell's time zone. */
     String time(long ms) {
         return TIME.format(Instant.ofEpochMilli(ms).atZone(zone));
     }
@@ -84,7 +84,7 @@ final class ShellSession {
         return jsonAlways || asked.json;
     }
 
-    /** @param epoch at which its rows are read; 0 for now */
+    /** @param epoch the epoch to read at; 0 reads the latest data */
     void use(String table, long epoch) {
         tableInUse = table;
         epochInUse = epoch;

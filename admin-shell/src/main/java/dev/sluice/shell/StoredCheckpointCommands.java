@@ -26,11 +26,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Checkpoints that lie in a store: which there are, and apps that are restored from them. */
+/** Commands that list, delete and restore app checkpoints in a block store. */
 final class StoredCheckpointCommands {
     private static final long INTERRUPTION_MS = 200;
 
-    /** In the path of a file set that is made of a backup. */
+    /** The cluster name used in the path of a file set converted from a Pegasus backup. */
     private static final String BACKUPS = "pegasus";
 
     private StoredCheckpointCommands() {}
@@ -209,7 +209,7 @@ final class StoredCheckpointCommands {
             }
         }
 
-        /** Makes a file set of a backup of Pegasus, and returns where it lies. Ctrl-C ends it. */
+        /** Converts a Pegasus backup to a file set and returns its location. Ctrl-C cancels the conversion. */
         private String importBackup(String backup, String root) {
             StopSignal stop = new StopSignal();
             AtomicBoolean isOver = new AtomicBoolean();

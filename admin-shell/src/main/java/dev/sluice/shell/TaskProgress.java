@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the finished units of one task for a {@link ProgressDisplay}: a bar with rate and estimate on a terminal, one line at the end
- * elsewhere. Safe for use by several threads.
+ * Tracks the completed units of one task on a {@link ProgressDisplay}. Shows a bar with rate and ETA on a terminal, otherwise one summary
+ * line at the end. Thread-safe.
  */
 public final class TaskProgress implements AutoCloseable {
     private final String task;
@@ -23,9 +23,9 @@ public final class TaskProgress implements AutoCloseable {
     private final AtomicLong done = new AtomicLong();
 
     /**
-     * @param total of the units; -1 if it is not known
-     * @param unit plural, as it follows a number
-     * @param live the stream is a terminal
+     * @param total the number of units; -1 if unknown
+     * @param unit the plural name of the unit
+     * @param live true if the stream is a terminal
      */
     public TaskProgress(String task, long total, String unit, PrintStream stream, boolean live) {
         this.task = task;

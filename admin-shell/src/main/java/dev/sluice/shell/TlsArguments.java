@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The arguments of a command that connects to a cluster with TLS. Environment variables stand in for those that are not there. */
+/** TLS options for commands that connect to a cluster. Each option defaults to an environment variable. */
 public final class TlsArguments {
     @Option(
             names = "--tls-trusted",
@@ -38,7 +38,7 @@ public final class TlsArguments {
                     + "(default: $SLUICE_TLS_SERVER_NAME).")
     private @Nullable String serverName;
 
-    /** Throws {@link IllegalArgumentException} if they do not belong together. */
+    /** Adds the TLS settings to the options. Throws {@link IllegalArgumentException} for an invalid combination of arguments. */
     public ClientOptions addTo(ClientOptions options) {
         Path authorities = trusted;
         Path shown = certificate;

@@ -42,7 +42,7 @@ final class WaitingPartitions {
                 }
             }
         } catch (ClientException e) {
-            // The diagnosis needs more rights than the list.
+            // Diagnosis requires more privileges than listing apps.
             return Optional.of(table.add("-", "-", "cannot be shown: " + e.getMessage()));
         }
         return any ? Optional.of(table) : Optional.empty();

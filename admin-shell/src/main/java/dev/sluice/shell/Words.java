@@ -4,9 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes a line apart. Words are separated by blanks, commands by {@code ;}; single and double quotes keep both together.
- * A backslash stands for itself, since keys and values have escapes of their own; only {@code \"} inside double quotes
- * is a quote.
+ * Splits a line into commands and words. Whitespace separates words and {@code ;} separates commands, except inside single or double
+ * quotes. A backslash is literal, because keys and values have their own escapes; only {@code \"} inside double quotes is unescaped.
  */
 final class Words {
     private final String line;
@@ -19,7 +18,7 @@ final class Words {
         this.line = line;
     }
 
-    /** The commands of a line, without empty ones. Throws {@link IllegalArgumentException} for an open quote. */
+    /** Returns the non-empty commands of a line. Throws {@link IllegalArgumentException} for an unclosed quote. */
     static List<List<String>> commands(String line) {
         return new Words(line).split();
     }

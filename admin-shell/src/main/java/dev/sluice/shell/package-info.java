@@ -1,9 +1,9 @@
 /**
- * The shell: commands with the names, flags and words of the Pegasus shell, at a prompt or one at a time.
+ * The admin shell, with the command names, flags and messages of the Pegasus shell. Start with {@link dev.sluice.shell.Shell}.
  *
- * <p>Commands only ask and print: what they know of the cluster comes through {@link dev.sluice.client.SluiceClient}.
- * Commands that wait poll through {@link dev.sluice.shell.Watch}, and {@link dev.sluice.shell.ProgressDisplay} renders all progress.
- * Results go to the output, failures to the error output and into the exit code.
+ * <p>Commands only send requests through {@link dev.sluice.client.SluiceClient} and print the results. Commands that wait poll through
+ * {@link dev.sluice.shell.Watch}, and {@link dev.sluice.shell.ProgressDisplay} renders all progress. Results go to standard output;
+ * failures go to standard error and set the exit code.
  */
 @NullMarked
 package dev.sluice.shell;

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Images of the meta state, read without a cluster. */
+/** {@code sluice image}: inspects meta images offline. */
 @Command(
         name = "image",
         description = "Looks at an image of the meta state: the files in 'images' below the data_dir of a meta server.",
@@ -31,7 +31,7 @@ final class ImageCommand {
     @Spec
     private CommandSpec spec;
 
-    /** What each of the commands takes. */
+    /** Arguments shared by the subcommands. */
     static final class Arguments {
         @Parameters(paramLabel = "FILE")
         private Path file;
@@ -41,7 +41,7 @@ final class ImageCommand {
                 description = "Print JSON.")
         private boolean json;
 
-        /** Whoever names the directory is told which file in it is meant. */
+        /** Returns the image file. If given a directory, throws with a message that suggests the newest image in it. */
         Path existingFile() throws IOException {
             if (!Files.isDirectory(file)) {
                 return file;

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 final class MetaServerCommand extends ServerCommand {
     private static final Logger LOG = LoggerFactory.getLogger(MetaServerCommand.class);
 
-    /** The server was taken out of the meta group: to start it again would be of no use. */
+    /** Exit code of a server that was removed from the meta group and should not be restarted. */
     private static final int REMOVED = 4;
 
     @Override

@@ -9,16 +9,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Makes the command that is named, of all that there are: to look through the options of the others would take longer than what
- * many a command does.
+ * Builds the picocli model only for the requested subcommand. Scanning the options of all subcommands would take longer than many commands
+ * take to run.
  */
 final class NamedCommand {
     private NamedCommand() {}
 
     /**
-     * Returns what does and says with these words the same as {@code all} would.
+     * Returns a command line that behaves like that of {@code all} for these arguments.
      *
-     * @param all a command with all that are below it
+     * @param all the root command, which declares all subcommands
      */
     static CommandLine of(Class<?> all, String... words) {
         List<Class<?>> named = named(all, words);
@@ -37,7 +37,7 @@ final class NamedCommand {
         return new CommandLine(root);
     }
 
-    /** Each is below the one before it. */
+    /** Returns the subcommand path that the arguments select, outermost first. */
     private static List<Class<?>> named(Class<?> all, String... words) {
         List<Class<?>> named = new ArrayList<>();
         Optional<Class<?>> command = Optional.of(all);

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice onebox}: a whole cluster on this machine, until it is told to end. */
+/** {@code sluice onebox}: runs a complete cluster on this machine until it is stopped. */
 @Command(
         name = "onebox",
         description = "Runs a whole cluster on this machine, until Ctrl-C or SIGTERM.",

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 
-/** What running a server in a process of its own has in common: its configuration, its log, its end. */
+/** Base class for commands that run one server per process. Handles configuration, logging and shutdown. */
 abstract class ServerCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServerCommand.class);
 
@@ -46,19 +46,19 @@ abstract class ServerCommand implements Callable<Integer> {
 
     abstract ConfigSchema schema();
 
-    /** Starts the server; what comes back ends it. */
+    /** Starts the server and returns a handle for stopping it. */
     abstract Running start(Config config) throws IOException;
 
-    /** Of the process, when the server ended by itself for that reason. */
+    /** Returns the process exit code for a server that stopped because of this failure. */
     int exitCode(Throwable failure) {
         return 1;
     }
 
     /**
-     * A server that runs.
+     * A handle to a running server.
      *
-     * @param server what ends it
-     * @param failed completes exceptionally when the server could not go on and ended by itself
+     * @param server stops the server when closed
+     * @param failed completes exceptionally if the server stops because of a fatal error
      */
     record Running(AutoCloseable server, CompletableFuture<?> failed) {}
 
@@ -84,7 +84,7 @@ abstract class ServerCommand implements Callable<Integer> {
                 () -> {
                     try {
                         while (System.in.read() >= 0) {
-                            // Nothing is ever said; only the end matters.
+                            // The parent writes nothing; only EOF matters.
                         }
                     } catch (IOException e) {
                         LOG.warn("Standard input is broken", e);

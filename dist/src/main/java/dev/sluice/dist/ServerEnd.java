@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a server that has a process of its own. However the process ends, the server is closed once. After SIGTERM the exit code tells
- * whether that went well: Java's own is 143, which a service manager may take for a failure.
+ * Coordinates the shutdown of a server process, closing the server exactly once. After SIGTERM the exit code shows whether the shutdown was
+ * clean; a service manager may treat the JVM's default of 143 as a failure.
  */
 final class ServerEnd {
     private static final Logger LOG = LoggerFactory.getLogger(ServerEnd.class);
@@ -23,7 +23,7 @@ final class ServerEnd {
         this.server = server;
     }
 
-    /** From now on the server is closed when the process is asked to end. */
+    /** Installs the handlers that close the server when the process is signaled to terminate. */
     static ServerEnd of(AutoCloseable server) {
         ServerEnd end = new ServerEnd(server);
         Shutdown.onSignal(end::close, end.ended);
@@ -31,13 +31,13 @@ final class ServerEnd {
         return end;
     }
 
-    /** The server has ended by itself, and the process is to end with that code. */
+    /** Reports that the server stopped on its own, and sets the process exit code. */
     void byItself(int code) {
         exitCode = code;
         ended.countDown();
     }
 
-    /** Waits for the end, and returns the exit code of the process. */
+    /** Waits for shutdown and returns the process exit code. */
     int await() throws InterruptedException {
         ended.await();
         return isAsked ? close() ? 0 : 1 : exitCode;
@@ -48,7 +48,7 @@ final class ServerEnd {
         ended.countDown();
     }
 
-    /** Returns false if the server did not end cleanly; whoever comes second waits for the first. */
+    /** Returns false if the shutdown was not clean. A concurrent caller blocks until the first has finished. */
     private synchronized boolean close() {
         if (!isClosed) {
             isClosed = true;

@@ -2,7 +2,7 @@ package dev.sluice.dist;
 
 import java.util.concurrent.CountDownLatch;
 
-/** Ends a server when the process is asked to end (SIGTERM, Ctrl-C). */
+/** Registers a JVM shutdown hook that stops a server on SIGTERM or Ctrl-C. */
 final class Shutdown {
     private Shutdown() {}
 

@@ -48,9 +48,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class Sluice {
     private Sluice() {}
 
-    /** Runs a command and ends the process with its exit code: 0 done, 1 failed, 2 wrong use. */
+    /** Runs a command and exits with its code: 0 for success, 1 for failure, 2 for a usage error. */
     public static void main(String[] args) {
-        // A tool is quiet; a server or a cluster chooses its log itself.
+        // Tools log only warnings; server and cluster commands configure their own logging.
         QuietStart.use();
         System.exit(NamedCommand.of(Sluice.class, args)
                 .setExecutionExceptionHandler(new Failed())
@@ -58,7 +58,7 @@ public final class Sluice {
                 .execute(args));
     }
 
-    /** Says what is wrong, and where help is: dozens of lines of it would hide the cause. A word that is missing is best chosen from a list. */
+    /** Prints a usage error and a pointer to help. Full usage would bury the error, so it is shown only to list subcommands. */
     static int explain(ParameterException wrongUse) {
         CommandLine command = wrongUse.getCommandLine();
         PrintWriter err = command.getErr();
@@ -73,7 +73,7 @@ public final class Sluice {
         return command.getCommandSpec().exitCodeOnInvalidInput();
     }
 
-    /** What the user, the machine or another server can cause is one line; anything else is a fault of ours, with its trace. */
+    /** Prints user, I/O and remote errors as one line. Anything else is a bug and is rethrown to get a stack trace. */
     static int report(Exception failure, CommandLine command) throws Exception {
         if (failure instanceof NoSuchFileException missing) {
             command.getErr().println("sluice: there is no file " + missing.getFile());
@@ -89,9 +89,8 @@ public final class Sluice {
         throw failure;
     }
 
-    // Not lambdas: the launcher lets Java keep classes for the next start, and of lambdas it keeps none that are for
-    // picocli, whose
-    // class files are old. Without these two no jar would have to be opened.
+    // Not lambdas: the launcher's class data sharing archive cannot hold lambdas for picocli's interfaces, whose class
+    // file version is too old. As lambdas, these two alone would force the JVM to open jars at startup.
 
     private static final class Failed implements CommandLine.IExecutionExceptionHandler {
         @Override

@@ -6,7 +6,7 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Says which Sluice this is. */
+/** {@code sluice version}. */
 @Command(
         name = "version",
         description = "Prints the version.",
@@ -21,7 +21,7 @@ final class VersionCommand implements Runnable {
         spec.commandLine().getOut().println(Provider.text());
     }
 
-    /** The version, as the jar's manifest has it. */
+    /** Reads the version from the jar manifest. */
     static final class Provider implements IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -1,4 +1,4 @@
-/** The programs that people start: the launcher's commands, and a whole cluster in one process. */
+/** The entry point and top-level subcommands of the {@code sluice} executable. Start with {@link dev.sluice.dist.Sluice}. */
 @NullMarked
 package dev.sluice.dist;
 

@@ -18,7 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Backups that Pegasus made of a table, as the tools for file sets see them. */
+/** Detects, verifies and imports Pegasus table backups for the file set commands. */
 final class BackupImport {
     private final PegasusBackup backup;
     private final StopSignal stop;
@@ -30,7 +30,7 @@ final class BackupImport {
         this.line = line;
     }
 
-    /** The backup in that place; empty if there is none. Throws what is wrong with one. */
+    /** Opens the backup in the directory, or returns empty if there is none. Throws if the backup is invalid. */
     static Optional<PegasusBackup> find(StorePlace place, String directory) throws IOException {
         try {
             place.store().size(directory + "/meta/app_metadata");
@@ -44,10 +44,10 @@ final class BackupImport {
     }
 
     /**
-     * Makes the file set.
+     * Builds the file set and returns a summary line.
      *
-     * @param partitions 0: as many as the table had
-     * @param temporary for files on their way
+     * @param partitions the partition count; 0 keeps the table's count
+     * @param temporary the directory for temporary files
      */
     String into(OpenSet set, int partitions, Path temporary) throws IOException, BuildException, StoppedException {
         SystemClock clock = new SystemClock();
@@ -68,7 +68,7 @@ final class BackupImport {
                 + Count.of(count, "partition") + ", " + Figures.bytes(result.bytes());
     }
 
-    /** Reads all of it, and compares the files with what the backup says of them; returns the number of rows. */
+    /** Reads the whole backup, checks its files against its metadata, and returns the row count. */
     long verify(Path temporary) throws IOException, StoppedException {
         long found = 0;
         SystemClock clock = new SystemClock();

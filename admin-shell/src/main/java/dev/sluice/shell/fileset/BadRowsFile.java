@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bad rows that were left out, one JSON object on each line: to be put right and loaded later. It takes the place of such a file of an
- * earlier build, and of nothing else.
+ * Writes skipped bad rows as JSON lines, so that they can be fixed and loaded later. The only non-empty file it overwrites is the bad-rows
+ * file of an earlier build.
  */
 final class BadRowsFile implements BadRowListener, AutoCloseable {
     private static final Pattern BEGINNING = Pattern.compile("\\{\"line\":[0-9]+,\"reason\":\".*", Pattern.DOTALL);
@@ -32,7 +32,7 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
     }
 
     /**
-     * Throws if the file cannot be written, or has what would be lost then.
+     * Throws if the file is not writable or if overwriting it would lose other data.
      *
      * @param inputs files and directories that the same build reads
      */
@@ -70,7 +70,7 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
         }
     }
 
-    /** @param file none: the rows are only counted */
+    /** @param file null to discard the rows, which are then only counted */
     static BadRowsFile open(@Nullable Path file) throws IOException {
         return new BadRowsFile(file == null ? null : Files.newBufferedWriter(file));
     }

@@ -3,9 +3,9 @@ package dev.sluice.shell.fileset;
 import dev.sluice.shell.Figures;
 
 /**
- * Divides the memory that a process may take as a whole: Java itself (classes, compiled code, stacks, the youngest objects)
- * takes a part that does not grow with the input, and the build has the rest. Measured for the options that {@code bin/sluice}
- * gives to Java for file sets.
+ * Derives the build's memory budget from the limit for the whole process. The JVM's overhead (classes, compiled code, stacks, young
+ * generation) does not grow with the input, and the build gets the rest. The overhead was measured with the JVM options that {@code
+ * bin/sluice} uses for file set commands.
  */
 final class BuildMemory {
     private static final long JAVA_BYTES = 144L << 20;
@@ -15,8 +15,8 @@ final class BuildMemory {
     private BuildMemory() {}
 
     /**
-     * Bytes for the build. Throws {@link IllegalArgumentException} if the process is to have too few, or more than a heap of
-     * at most so many bytes allows.
+     * Returns the build's budget in bytes. Throws {@link IllegalArgumentException} if the process limit is too small, or too large for a
+     * heap of {@code heapBytesMax}.
      */
     static long of(ByteSize process, long heapBytesMax) {
         long bytes = process.bytes() - JAVA_BYTES;

@@ -5,7 +5,7 @@ import dev.sluice.common.view.Count;
 import dev.sluice.shell.Figures;
 import java.util.Locale;
 
-/** One line that says how far a build is. */
+/** Formats the progress line of a build. */
 final class BuildText {
     private static final int BAR_CHARACTERS = 24;
     private static final double FRACTION_FOR_ESTIMATE_MIN = 0.01;
@@ -14,7 +14,7 @@ final class BuildText {
     private long phaseBegunMs;
     private BuildProgress.Phase phase = BuildProgress.Phase.READING;
 
-    /** Notes when a phase begins. Called with every progress, in order. */
+    /** Records the start of each phase. Must be called for every progress update, in order. */
     void note(BuildProgress progress, long elapsedMs) {
         if (progress.phase() != phase) {
             phase = progress.phase();
@@ -23,7 +23,7 @@ final class BuildText {
         }
     }
 
-    /** The line at that time after the start. */
+    /** Returns the progress line at {@code elapsedMs} after the start. */
     String line(BuildProgress progress, long elapsedMs) {
         note(progress, elapsedMs);
         double fraction = progress.fraction();
@@ -41,7 +41,7 @@ final class BuildText {
                 eta(fraction, elapsedMs));
     }
 
-    /** Of this phase; of the whole way so far while the phase has none. */
+    /** Returns rows per second in the current phase, or the overall average until the phase has processed a row. */
     private long rate(BuildProgress progress, long elapsedMs) {
         long rows = rows(progress) - rowsAtPhase;
         long ms = elapsedMs - phaseBegunMs;

@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** A number of bytes as people write it: {@code 512k}, {@code 64M}, {@code 2GiB}. */
+/** A byte count parsed from a human-readable size such as {@code 512k}, {@code 64M} or {@code 2GiB}. */
 public record ByteSize(long bytes) {
     private static final Pattern PATTERN = Pattern.compile("(\\d{1,12})\\s*([kmg]?)(i?b)?");
 
-    /** Throws {@link TypeConversionException} for anything else. */
+    /** Parses a size. Throws {@link TypeConversionException} if the text is malformed. */
     public static ByteSize parse(String text) {
         Matcher matcher = PATTERN.matcher(text.strip().toLowerCase(Locale.ROOT));
         if (!matcher.matches()) {
@@ -25,13 +25,13 @@ public record ByteSize(long bytes) {
         return new ByteSize(Long.parseLong(matcher.group(1)) * unit);
     }
 
-    /** Picocli asks for it at each start, and what a record has by itself takes Java longest to make. */
+    /** Overridden because picocli calls it at every startup, and a record's generated method is slow to bootstrap. */
     @Override
     public String toString() {
         return bytes + " bytes";
     }
 
-    /** For picocli. */
+    /** Picocli converter for size options. */
     public static final class Converter implements ITypeConverter<ByteSize> {
         @Override
         public ByteSize convert(String text) {

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
             "           --root=/data/sets --app=orders --partitions=8"
         })
 final class FilesetBuildCommand implements Callable<Integer> {
-    /** After a stop. */
+    /** The message printed when the build is interrupted. */
     static final String NOTHING_NEW = "stopped: nothing of the new set is left, and an older one is as it was";
 
     private static final int BAD_ROWS_SHOWN_MAX = 10;

@@ -105,7 +105,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
         }
     }
 
-    /** Pegasus reads directories, where it wants sidecars, and HDFS. */
+    /** Lists why Pegasus could not load the set. Pegasus reads only HDFS and local directories, and the latter need sidecar files. */
     private static List<String> pegasusFaults(BulkLoadInfo info, List<Manifest> manifests, OpenSet opened)
             throws SourceException {
         List<String> faults = new ArrayList<>(PegasusFaults.of(info, manifests));
@@ -133,7 +133,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
         }
     }
 
-    /** How much the checkpoint itself has brought, and how much those before it. */
+    /** Describes the layer count of an incremental checkpoint and the size of its newest layer. */
     private static String layers(List<Manifest> manifests) {
         int layers = 0;
         long newest = 0;

@@ -33,7 +33,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice fileset diff}: what a load of the new set would change, before it. */
+/** {@code sluice fileset diff}: previews what loading the new set would change. */
 @Command(
         name = "diff",
         description =
@@ -130,7 +130,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** One of the two. */
+    /** One of the two sets being compared. */
     private record Side(OpenSet set, BulkLoadInfo info, List<Manifest> manifests) {
         static Side of(OpenSet set) throws SourceException {
             FileSetSource.Description read = set.readAll();
@@ -238,7 +238,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
         }
     }
 
-    /** Both in step, as far as the sample goes. */
+    /** Iterates over both sets in key order and compares up to {@code sampleRows} keys. */
     private Counts walk(List<Path> oldFiles, List<Path> newFiles, StopSignal stop)
             throws IOException, StoppedException {
         Counts counts = new Counts();

@@ -171,7 +171,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
         }
     }
 
-    /** 0 if the old set does not say. */
+    /** Returns the total row count, or 0 if any manifest lacks a count. */
     private static long rows(List<Manifest> manifests) {
         return manifests.stream().map(Manifest::rows).allMatch(OptionalLong::isPresent)
                 ? manifests.stream()

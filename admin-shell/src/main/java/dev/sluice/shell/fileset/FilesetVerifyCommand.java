@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice fileset verify}: all that a load would find, before a load. */
+/** {@code sluice fileset verify}: runs the checks of a load without loading the set. */
 @Command(
         name = "verify",
         description =
@@ -244,13 +244,13 @@ final class FilesetVerifyCommand implements Callable<Integer> {
             }
         }
 
-        /** Deletion marks and tombstones, and what they and newer rows take the place of. */
+        /** Counts the stored entries that are not visible rows: deletion marks, tombstones, and deleted or overwritten rows. */
         private static long hiddenRows(Manifest manifest) {
             long merged = manifest.rows().orElse(0);
             return new Manifest(manifest.files()).rows().orElse(merged) - merged;
         }
 
-        /** Each file alone: one that is wrong keeps nobody from looking at the next. */
+        /** Verifies one file in isolation, so that a corrupt file does not prevent checking the others. */
         private boolean verifyFile(int partition, SstFile file, Path path, boolean hasRows)
                 throws StoppedException, IOException {
             try {

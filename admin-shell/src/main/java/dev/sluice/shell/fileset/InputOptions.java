@@ -18,7 +18,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Which rows a set is made of, and what somebody knows of their files. */
+/** Options that select the input files of a build and describe their format. */
 final class InputOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -86,9 +86,9 @@ final class InputOptions {
     private @Nullable String ttl;
 
     /**
-     * Opens the rows. Throws {@link ParameterException} if an option cannot be right.
+     * Opens the input. Throws {@link ParameterException} if an option is invalid.
      *
-     * @param badRows the file that takes bad rows, if there is one
+     * @param badRows the output file for bad rows, if any
      */
     RowSource open(Optional<Path> badRows) throws IOException {
         Optional<RowFormat> known;
@@ -112,7 +112,7 @@ final class InputOptions {
         List<Path> untold = inputs.stream()
                 .filter(input -> !Files.isDirectory(input) && !RowReaders.hasFormatInName(input))
                 .toList();
-        // Several may be pieces of one file, as they are in a directory: their content tells.
+        // Several files without a format extension may be parts of one file; their format is detected from content.
         if (untold.size() == 1 || untold.contains(Path.of("-"))) {
             untold.forEach(RowReaders::formatOfName);
         }

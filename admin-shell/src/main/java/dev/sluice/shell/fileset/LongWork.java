@@ -8,13 +8,13 @@ import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 
-/** What a command does that takes a while: it says how far it is, and can be stopped. */
+/** A long-running command body that reports progress and can be interrupted. */
 @FunctionalInterface
 interface LongWork {
     /** Returns the exit code. */
     int run(StopSignal stop, ProgressDisplay line) throws SourceException, IOException, StoppedException;
 
-    /** Runs it, and says in one line why it did not end well. */
+    /** Runs the work and returns its exit code. A failure or interruption is printed as one line. */
     static int run(PrintWriter err, String whenStopped, LongWork work) {
         StopSignal stop = new StopSignal();
         ProgressDisplay line = new ProgressDisplay(err, ConsoleCheck.isTerminal());

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** A set, or the place of one, in a store that is open. */
+/** The location of an existing or future file set, together with its open block store. */
 record OpenSet(StorePlace place, FileSetLocation location) implements AutoCloseable {
     static final String SET =
             "The set: <root>/<cluster>/<app>, a directory or a URI such as s3://<bucket>/<path> or hdfs://<name node>/<path>.";
@@ -21,7 +21,7 @@ record OpenSet(StorePlace place, FileSetLocation location) implements AutoClosea
             "Of the store, separated by spaces as in a [block_service.<name>] section, such as endpoint=http://…;"
                     + " retry_seconds=<n> is how long a store that fails is asked again (default: 180)";
 
-    /** {@code <root>/<cluster>/<app>} as one text. */
+    /** Opens a set given as one string, {@code <root>/<cluster>/<app>}. */
     static OpenSet of(String set, List<String> storeArgs) throws SourceException {
         String trimmed = set.endsWith("/") ? set.substring(0, set.length() - 1) : set;
         int app = trimmed.lastIndexOf('/');
@@ -49,7 +49,7 @@ record OpenSet(StorePlace place, FileSetLocation location) implements AutoClosea
         }
     }
 
-    /** The same cluster and app below another root of the same store. */
+    /** Returns the location with the same cluster and app under another root of the same store. */
     OpenSet below(String root) throws SourceException {
         String path = root.startsWith("/")
                 ? root
@@ -57,7 +57,7 @@ record OpenSet(StorePlace place, FileSetLocation location) implements AutoClosea
         return new OpenSet(place, FileSetLocation.parse(path, location.cluster(), location.app()));
     }
 
-    /** Java's. */
+    /** Returns the JVM's temporary directory. */
     static Path temporaryDirectory() {
         return Path.of(System.getProperty("java.io.tmpdir"));
     }
@@ -70,12 +70,12 @@ record OpenSet(StorePlace place, FileSetLocation location) implements AutoClosea
         return new FileSetSource(store(), location);
     }
 
-    /** As a person finds it. */
+    /** Returns the path or URI to show to the user. */
     String text() {
         return store().describe(location.directory());
     }
 
-    /** True if both are in one place, also where links or other spellings lead there. */
+    /** Returns true if both refer to the same location, even through symbolic links or differently written paths. */
     boolean isAt(OpenSet other) throws BlockStoreException {
         if (text().equals(other.text())) {
             return true;
@@ -95,14 +95,14 @@ record OpenSet(StorePlace place, FileSetLocation location) implements AutoClosea
         }
     }
 
-    /** The description, of a set that can be loaded into some app. */
+    /** Reads the set's description and checks that the set is loadable. */
     BulkLoadInfo readInfo() throws SourceException {
         BulkLoadInfo info = source().readInfo();
         info.requireFits(location.infoPath(), info.appId(), info.partitionCount());
         return info;
     }
 
-    /** Description and manifests of one moment, of a set that can be loaded into some app. */
+    /** Reads a consistent view of the description and manifests, and checks that the set is loadable. */
     FileSetSource.Description readAll() throws SourceException {
         readInfo();
         return source().readAll();

@@ -9,7 +9,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A set that is there: as one path, or in the words of {@code start_bulk_load}. */
+/** Arguments that identify an existing set, either as one path or as root, cluster and app like {@code start_bulk_load}. */
 final class SetArgument {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -39,7 +39,7 @@ final class SetArgument {
     @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenSet.STORE_ARGS)
     private @Nullable List<String> storeArgs;
 
-    /** Opens the store. Throws {@link SourceException} if there is no such place. */
+    /** Opens the store. Throws {@link SourceException} if the location does not exist. */
     OpenSet open() throws SourceException {
         List<String> args = storeArgs == null ? List.of() : storeArgs;
         try {

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a set is to be made, in the words of {@code start_bulk_load}. */
+/** Options that specify where to write a set: root, cluster and app, as in {@code start_bulk_load}. */
 final class SetPlace {
     @Option(
             names = {"-r", "--root"},
@@ -37,12 +37,12 @@ final class SetPlace {
         return app;
     }
 
-    /** Opens the store. Throws {@link IllegalArgumentException} or {@link SourceException} if there is no such place. */
+    /** Opens the store. Throws {@link IllegalArgumentException} or {@link SourceException} if the location is invalid. */
     OpenSet open() throws SourceException {
         return OpenSet.below(root, cluster, app, storeArgs == null ? List.of() : storeArgs);
     }
 
-    /** Where files lie on their way if nothing is said: the root, if that is on this machine. */
+    /** Returns the default directory for temporary files: the root if it is local, otherwise the JVM's. */
     Path temporaryDirectory() {
         return root.contains("://")
                 ? OpenSet.temporaryDirectory()

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** While it is open, Ctrl-C and SIGTERM ask the work to stop, and the process waits until it has cleaned up. */
+/** While open, turns Ctrl-C and SIGTERM into a stop signal and delays JVM exit until the work has cleaned up. */
 public final class StopOnExit implements AutoCloseable {
     private static final long CLEAN_UP_SECONDS_MAX = 20;
 
@@ -15,7 +15,7 @@ public final class StopOnExit implements AutoCloseable {
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread hook;
 
-    /** @param stop told when the process is to end */
+    /** Installs a shutdown hook that triggers {@code stop}. */
     public StopOnExit(StopSignal stop) {
         hook = new Thread(
                 () -> {

@@ -1,5 +1,6 @@
 /**
- * The {@code sluice fileset} commands: make a file set out of rows, check one, show one. They need no cluster.
+ * The {@code sluice fileset} commands, which build, verify and inspect file sets without a cluster. Start with {@link
+ * dev.sluice.shell.fileset.FilesetCommand}.
  */
 @NullMarked
 package dev.sluice.shell.fileset;

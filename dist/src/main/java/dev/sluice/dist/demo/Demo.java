@@ -39,13 +39,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the demo, and says what it does. */
+/** Runs the demo and prints each step. */
 final class Demo {
     private static final String APP = "demo";
     private static final String BY_CLIENT = "demo_by_client";
     private static final int REPLICAS = 3;
     private static final int SERVE_TIMEOUT_MS = 60_000;
-    /** A load that has not moved for so long says why. */
+    /** Seconds without a status change after which the demo prints the load's status. */
     private static final int STANDSTILL_S = 10;
 
     private static final long POLL_MS = 20;
@@ -66,7 +66,7 @@ final class Demo {
         this.partitions = partitions;
     }
 
-    /** Returns true if every row was right on every replica. */
+    /** Returns true if every row was correct on every replica. */
     boolean run(DemoDirectory directory, boolean keep) throws Exception {
         say("Cluster: one meta server, three replica servers, in " + layout.directory());
         try (Onebox onebox = Onebox.start(layout);
@@ -213,7 +213,7 @@ final class Demo {
         return faults.isEmpty();
     }
 
-    /** Writes rows through the client for a few seconds; returns how long all of them would take. */
+    /** Writes rows through the client for a few seconds, and returns the extrapolated time in seconds for all rows. */
     private double writeSample(SluiceClient client, AdminClient admin, long rowCount) throws IOException {
         admin.createApp(BY_CLIENT, partitions, REPLICAS, Map.of(), false);
         admin.awaitHealthy(BY_CLIENT, SERVE_TIMEOUT_MS);

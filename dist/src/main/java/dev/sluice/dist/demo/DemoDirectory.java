@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A temporary directory that is gone at the end, also after Ctrl-C. */
+/** A temporary directory that is deleted on close or at JVM exit, including after Ctrl-C. */
 final class DemoDirectory implements AutoCloseable {
     private final Path path;
     private final Thread atExit = new Thread(this::delete, "demo-clean-up");
@@ -24,7 +24,7 @@ final class DemoDirectory implements AutoCloseable {
         return path;
     }
 
-    /** Runs the action before the directory goes: what has files open there. */
+    /** Sets an action to run before deletion, to close anything that has files open in the directory. */
     synchronized void beforeDelete(Runnable action) {
         beforeDelete = action;
     }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rows of a demo; they can be read as often as needed.
+ * The demo's input file, which can be read repeatedly.
  *
- * @param name what they are, for people
+ * @param name a description to show to the user
  */
 record DemoInput(Path file, Columns columns, String name) {
     /** Writes the names of all Unicode characters into that directory. */

@@ -16,18 +16,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Reads rows back through the client and compares them with what they should be, many requests at a time. For one thread.
+ * Reads rows back through the client with pipelined requests and compares them with the input. Not thread-safe.
  *
- * <p>An input may have one key several times, and the last one counts. A row that differs is kept until a later row of its
- * key agrees; what is left at the end is wrong. So memory is needed for keys that stand twice: an input with many of them is
- * read in several passes, each for its share of the keys. More rows than are kept are wrong for sure.
+ * <p>If a key occurs several times in the input, the last row wins. A mismatch is therefore remembered until a later row with that key
+ * matches, and those left at the end are errors. To bound memory, an input with many duplicate keys is checked in several passes, each over
+ * a share of the keys. Exceeding the mismatch limit always means that rows are wrong.
  */
 final class ReadBack {
     private static final int REQUESTS_IN_FLIGHT_MAX = 256;
     private static final int EXAMPLES_MAX = 5;
-    /** Of a row that differs; its key is kept as it is. */
+    /** Maximum length of a key or value in a mismatch description. The map key is not truncated. */
     private static final int EXAMPLE_CHARS_MAX = 200;
-    /** Twice what a pass expects, because keys are not spread quite evenly. */
+    /** Maximum mismatches remembered per pass: twice the expected number, because keys are not spread evenly. */
     private static final int DIFFERENT_MAX = 200_000;
 
     private final Table table;
@@ -46,12 +46,12 @@ final class ReadBack {
         this.differentMax = differentMax;
     }
 
-    /** Passes over an input in which so many rows have a key that stands once more. */
+    /** Returns the passes needed for an input with {@code duplicates} rows whose key is repeated. */
     static List<ReadBack> passes(Table table, long duplicates) {
         return passes(table, duplicates, DIFFERENT_MAX);
     }
 
-    /** @param differentMax rows that are kept in each pass */
+    /** @param differentMax maximum mismatches remembered per pass */
     static List<ReadBack> passes(Table table, long duplicates, int differentMax) {
         int passes = Math.toIntExact(1 + duplicates / Math.max(1, differentMax / 2));
         return IntStream.range(0, passes)
@@ -59,12 +59,12 @@ final class ReadBack {
                 .toList();
     }
 
-    /** True if this pass is the one for rows of that key. */
+    /** Returns true if this pass checks the key. */
     boolean isFor(byte[] hashKey, byte[] sortKey) {
         return passes == 1 || Math.floorMod(Arrays.hashCode(StoredKey.of(hashKey, sortKey)), passes) == pass;
     }
 
-    /** Compares a row of the input with the table; waits while too many are on their way. */
+    /** Queues a comparison of an input row with the table. Blocks while too many requests are in flight. */
     void expect(byte[] hashKey, byte[] sortKey, byte[] value) {
         if (inFlight.size() >= REQUESTS_IN_FLIGHT_MAX) {
             compare(inFlight.remove());
@@ -72,7 +72,7 @@ final class ReadBack {
         inFlight.add(new Pending(hashKey, sortKey, value, table.get(hashKey, sortKey)));
     }
 
-    /** Waits for what is on its way; returns how many rows are wrong, at least. */
+    /** Waits for outstanding requests and returns a lower bound on the number of wrong rows. */
     long finish() {
         while (!inFlight.isEmpty()) {
             compare(inFlight.remove());
@@ -80,12 +80,12 @@ final class ReadBack {
         return tooMany ? Math.max(differentMax, wrong.size()) : wrong.size();
     }
 
-    /** The first rows that are wrong, a line each. */
+    /** Describes the first few mismatches, one per line. */
     String examples() {
         return wrong.values().stream().limit(EXAMPLES_MAX).collect(Collectors.joining("\n"));
     }
 
-    /** In the order of the input, so that the last row of a key has the last word. */
+    /** Must be called in input order, so that the last row of a key decides. */
     private void compare(Pending row) {
         Optional<byte[]> found = row.found.join();
         ByteBuffer key = ByteBuffer.wrap(StoredKey.of(row.hashKey, row.sortKey));

@@ -13,23 +13,23 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What every replica of an app holds, asked of each replica server itself and not through the primaries.
+ * Digests of every replica of an app, collected from each replica server directly rather than through the primaries.
  *
- * @param byPartition partition index → what its replicas say
+ * @param byPartition the replicas' digests by partition index
  */
 public record ReplicaDigests(Map<Integer, List<Entry>> byPartition) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * What one replica holds.
+     * The digest of one replica.
      *
-     * @param server that has it
-     * @param rows not expired
-     * @param digest over keys and values of all of them
+     * @param server the server that hosts the replica
+     * @param rows the number of unexpired rows
+     * @param digest covers the keys and values of those rows
      */
     public record Entry(HostPort server, String role, long decree, long rows, String digest) {}
 
-    /** Scans the engines of all these servers, a partition at a time. */
+    /** Collects the digests one partition at a time. Each request makes the server scan its replica. */
     public static ReplicaDigests of(AdminClient admin, Iterable<HostPort> servers, int appId, int partitionCount) {
         Map<Integer, List<Entry>> found = new TreeMap<>();
         for (int index = 0; index < partitionCount; index++) {
@@ -50,7 +50,7 @@ public record ReplicaDigests(Map<Integer, List<Entry>> byPartition) {
         return new ReplicaDigests(found);
     }
 
-    /** What is wrong, a line each: a partition with too few replicas, or replicas that differ. Empty if nothing is. */
+    /** Returns one message for each partition that has the wrong replica count or differing replicas. Empty if all are consistent. */
     public List<String> faults(int replicaCount) {
         List<String> faults = new ArrayList<>();
         byPartition.forEach((index, replicas) -> {
@@ -64,7 +64,7 @@ public record ReplicaDigests(Map<Integer, List<Entry>> byPartition) {
         return faults;
     }
 
-    /** Rows of the app: those of one replica of each partition. */
+    /** Returns the app's row count, using one replica of each partition. */
     public long rows() {
         return byPartition.values().stream()
                 .filter(replicas -> !replicas.isEmpty())

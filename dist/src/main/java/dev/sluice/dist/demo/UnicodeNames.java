@@ -9,9 +9,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real data set that every machine has: the names of all Unicode characters that this JDK knows, over 100,000.
+ * A real data set available on every machine: the names of the more than 100,000 Unicode characters in the JDK.
  *
- * <p>As tab-separated values with a header: hash key {@code U+1F30A}, sort key {@code name}, value.
+ * <p>Written as TSV with a header. The hash key is like {@code U+1F30A}, the sort key is {@code name}, and the value is the name.
  */
 final class UnicodeNames {
     /** The first line of the file. */
@@ -36,7 +36,7 @@ final class UnicodeNames {
         return rows;
     }
 
-    /** The name; null for code points that no character has, and for private ones and surrogates. */
+    /** Returns the character's name, or null for unassigned, private-use and surrogate code points. */
     private static @Nullable String nameOf(int codePoint) {
         return switch (Character.getType(codePoint)) {
             case Character.UNASSIGNED, Character.SURROGATE, Character.PRIVATE_USE -> null;

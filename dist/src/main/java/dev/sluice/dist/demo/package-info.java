@@ -1,4 +1,4 @@
-/** The main job, shown on real data in one command: a cluster, a file set, a bulk load, every row read back. */
+/** An end-to-end demo that starts a cluster, bulk loads a file set and verifies it. Start with {@link dev.sluice.dist.demo.Demo}. */
 @NullMarked
 package dev.sluice.dist.demo;
 

@@ -9,11 +9,11 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Whether a server can listen where its configuration says. */
+/** Checks that a server can listen on its configured address. */
 final class AddressCheck {
     private AddressCheck() {}
 
-    /** A server that is known by its loopback address is of no use to other machines; empty if there are none. */
+    /** Reports a problem if the server advertises a loopback address although a meta server is on another machine. */
     static List<Finding> reachable(String option, String host, List<HostPort> metaServers) {
         boolean others = metaServers.stream().anyMatch(server -> !isLoopback(server.host()));
         return isLoopback(host) && others
@@ -30,10 +30,10 @@ final class AddressCheck {
     }
 
     /**
-     * Listens there for a moment.
+     * Checks the address by binding to it briefly.
      *
-     * @param option names the port in the configuration
-     * @param isOurs whether the server that it is for answers at an address already
+     * @param option the name of the port's configuration option
+     * @param isOurs tests whether the configured server is already running at an address
      */
     static Finding of(String option, HostPort address, Predicate<HostPort> isOurs) {
         String about = option + " " + address;
@@ -46,7 +46,7 @@ final class AddressCheck {
                         "set 'host' to one that it has and that the other machines reach");
             }
             try (ServerSocket probe = new ServerSocket()) {
-                // What a server that has ended left in TIME_WAIT is in nobody's way.
+                // Sockets that a stopped server left in TIME_WAIT must not count as a conflict.
                 probe.setReuseAddress(true);
                 probe.bind(new InetSocketAddress(host, address.port()));
                 return Finding.fine(about, "is free");

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What a running cluster says of itself. */
+/** Health checks of a running cluster, based on the status that its servers report. */
 final class ClusterChecks {
     private static final long CLOCKS_APART_MS = 2_000;
     private static final String START_IT =
@@ -27,7 +27,7 @@ final class ClusterChecks {
 
     private ClusterChecks() {}
 
-    /** Asks the meta leader, and then every server that there should be. */
+    /** Queries the meta leader, then every meta server and live replica server. */
     static List<Finding> of(AdminClient admin) {
         List<Finding> findings = new ArrayList<>();
         List<HostPort> servers;
@@ -75,7 +75,7 @@ final class ClusterChecks {
         return findings;
     }
 
-    /** What the servers' answers mean, side by side. */
+    /** Checks the servers for mixed releases, clock skew and exhausted replica capacity. */
     static List<Finding> servers(Map<HostPort, ServerState> states) {
         List<Finding> findings = new ArrayList<>();
         TreeSet<String> releases =
@@ -121,12 +121,12 @@ final class ClusterChecks {
         return findings;
     }
 
-    /** What is wrong with the disks of a replica server: one holds up writes of all its partitions, on other servers too. */
+    /** Returns a replica server's disk problems. A bad disk blocks writes to all its partitions, also on other servers. */
     static List<Finding> disks(HostPort server, List<DiskInfo> disks) {
         List<Finding> findings = new ArrayList<>();
         for (DiskInfo disk : disks) {
             String about = server + " " + disk.getFullDir();
-            // It says 1 MB where it knows no size.
+            // The server reports 1 MB if it cannot determine the capacity.
             if (disk.getDiskCapacityMb() <= 1) {
                 findings.add(Finding.problem(
                         about, "cannot be used", "mend or replace its disk, and start the server again"));
@@ -162,7 +162,7 @@ final class ClusterChecks {
                         + " -d' in the shell shows which partitions");
     }
 
-    /** A server that denies a question runs: it needs other advice than one that is silent. */
+    /** Reports a failed request. Access denied means that the server is running, so it gets different advice than no response. */
     private static Finding unanswered(String about, ClientException failure, String ifSilent) {
         return Finding.problem(
                 about,

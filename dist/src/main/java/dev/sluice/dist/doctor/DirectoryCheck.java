@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** Whether a server can keep its data in a directory, and how long the disk takes to make a write durable. */
+/** Checks that a data directory is writable and has enough free space, and measures its fsync latency. */
 final class DirectoryCheck {
     private static final int SYNCS = 21;
     private static final int BLOCK_BYTES = 4096;
@@ -21,10 +21,10 @@ final class DirectoryCheck {
     private DirectoryCheck() {}
 
     /**
-     * Writes a small file there, and deletes it.
+     * Runs the checks, which write and delete a small file.
      *
-     * @param option names the directory in the configuration
-     * @param freePercentMin what the server wants to be free
+     * @param option the name of the directory's configuration option
+     * @param freePercentMin the minimum free space that the server requires
      */
     static List<Finding> of(String option, Path directory, int freePercentMin) {
         String about = option + " " + directory;
@@ -71,7 +71,7 @@ final class DirectoryCheck {
                                 + " this");
     }
 
-    /** Sorted, in microseconds. */
+    /** Returns sorted write-and-fsync latencies in microseconds. */
     private static long[] syncs(Path directory) throws IOException {
         Path file = Files.createTempFile(directory, "sluice-doctor", ".tmp");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -89,7 +89,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** The directory, or the nearest one above it that is there: the server makes the rest. */
+    /** Returns the directory or its nearest existing ancestor; the server creates the missing ones. */
     private static Path existing(Path directory) {
         Path existing = directory.toAbsolutePath().normalize();
         while (!Files.isDirectory(existing) && existing.getParent() != null) {

@@ -121,7 +121,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return findings.stream().allMatch(Finding::isFine) ? 0 : 1;
     }
 
-    /** What the arguments say, or what is wrong with them in one line. */
+    /** Evaluates an argument and turns an invalid value into a one-line usage error. */
     private <T> T given(Supplier<T> argument) {
         try {
             return argument.get();
@@ -130,7 +130,7 @@ public final class DoctorCommand implements Callable<Integer> {
         }
     }
 
-    /** A server's own certificate lets the cluster answer everything. */
+    /** Returns client options that use the server's own certificate, which is authorized for every request. */
     private static ClientOptions withCertificateOf(Config config, List<Finding> findings) {
         try {
             TlsSettings settings = TlsPort.settings(config);
@@ -176,7 +176,7 @@ public final class DoctorCommand implements Callable<Integer> {
         try {
             return !ServerState.ask(client.admin(), server).release().isEmpty();
         } catch (ClientException e) {
-            return e.error() == ErrorCode.ERR_ACL_DENY; // it does not tell everybody more
+            return e.error() == ErrorCode.ERR_ACL_DENY; // denied, but running
         }
     }
 

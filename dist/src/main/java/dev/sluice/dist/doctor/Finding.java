@@ -1,9 +1,9 @@
 package dev.sluice.dist.doctor;
 
 /**
- * One thing that was looked at.
+ * The result of one check.
  *
- * @param advice what to do about it; empty if it is fine
+ * @param advice how to fix the problem; empty if the check passed
  */
 record Finding(String about, String fact, String advice) {
     static Finding fine(String about, String fact) {

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.function.Supplier;
 
-/** What every server needs of a machine. */
+/** Checks of the host requirements that all servers share. */
 final class MachineChecks {
     static final String CERTIFICATE = "[security] tls_certificate";
 
@@ -30,7 +30,7 @@ final class MachineChecks {
                                 + " a unit of systemd");
     }
 
-    /** Java unpacks them into its directory for temporary files, which may not let anything in it be run. */
+    /** Checks that native libraries load. They are extracted to the temporary directory, which may be mounted noexec. */
     static Finding nativeLibraries(Runnable load, String directory) {
         try {
             load.run();
@@ -44,7 +44,7 @@ final class MachineChecks {
         }
     }
 
-    /** Servers read a new one by themselves. */
+    /** Warns if the certificate expires soon. Servers reload a replaced certificate automatically. */
     static Finding certificate(Instant validUntil, Instant now) {
         String fact = "valid until " + validUntil;
         return validUntil.isAfter(now.plus(CERTIFICATE_DAYS_LEFT, ChronoUnit.DAYS))

@@ -9,13 +9,13 @@ import dev.sluice.common.command.ServerInfo;
 import java.util.List;
 
 /**
- * What one server said of itself.
+ * The status that one server reported.
  *
  * @param release version and commit
- * @param clockAheadMs how far its clock is ahead of ours, at least; negative: behind
- * @param aheadOfLeaderMs how far its clock is ahead of the meta leader's; 0 of a meta server, or if unknown
- * @param replicas that it has; 0 of a meta server
- * @param replicasMax that its limit of open files is enough for; 0 of a meta server
+ * @param clockAheadMs lower bound on how far its clock is ahead of this machine's; negative if behind
+ * @param aheadOfLeaderMs how far its clock is ahead of the meta leader's; 0 for a meta server, or if unknown
+ * @param replicas the number of replicas it hosts; 0 for a meta server
+ * @param replicasMax the number of replicas that its open file limit allows; 0 for a meta server
  */
 record ServerState(String release, long clockAheadMs, long aheadOfLeaderMs, long replicas, long replicasMax) {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -39,9 +39,9 @@ record ServerState(String release, long clockAheadMs, long aheadOfLeaderMs, long
     }
 
     /**
-     * The difference of two clocks, of which one tells whole seconds only.
+     * Returns the smallest clock offset consistent with a remote timestamp that has one-second resolution.
      *
-     * @param second what the server's clock showed at some time between the two moments of ours
+     * @param second the server's Unix time, read between the local times {@code beforeMs} and {@code afterMs}
      */
     static long clockAheadMs(long beforeMs, long second, long afterMs) {
         long earliest = second * 1000;

@@ -1,4 +1,4 @@
-/** What {@code sluice doctor} looks at, and what it advises. */
+/** Host and cluster health checks for {@code sluice doctor}. Start with {@link dev.sluice.dist.doctor.DoctorCommand}. */
 @NullMarked
 package dev.sluice.dist.doctor;
 

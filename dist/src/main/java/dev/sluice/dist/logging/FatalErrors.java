@@ -11,18 +11,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the process of a server after an error behind which nothing in it can be relied on: a server that lost a thread to it
- * would stay up, and serve nothing.
+ * Halts a server process after a fatal JVM error. Otherwise a server that lost a thread to such an error would stay up without serving.
  *
- * <p>Such an error may come up on any thread, also on one of a library, which catches it, logs it and goes on. So it is the log
- * that is watched, and what nobody catches is logged. Where memory for objects is short the JVM ends by itself, even if nobody
- * logs that: {@link #JVM_OPTIONS}. Memory for buffers, of which it does not say so, is seen here.
+ * <p>The error can occur on any thread, including library threads that catch it, log it and continue. This appender therefore watches the
+ * log, and uncaught exceptions are logged too. On heap exhaustion the JVM exits by itself because of {@link #JVM_OPTIONS}. Those options do
+ * not cover direct buffer exhaustion, which is detected here.
  */
 public final class FatalErrors extends AppenderBase<ILoggingEvent> {
-    /** As the JVM ends with when it runs out of memory. */
+    /** The same exit code that the JVM uses when it runs out of memory. */
     public static final int EXIT_CODE = 3;
 
-    /** The launcher {@code bin/sluice} has the same words. */
+    /** JVM options that exit on heap exhaustion. Keep them in sync with {@code bin/sluice}. */
     public static final List<String> JVM_OPTIONS =
             List.of("-XX:+ExitOnOutOfMemoryError", "-XX:+DisplayVMOutputToStderr");
 
@@ -35,16 +34,16 @@ public final class FatalErrors extends AppenderBase<ILoggingEvent> {
     }
 
     /**
-     * From here on such an error ends this process. After the log is chosen.
+     * Installs the handler for this process. Call it after logging is configured.
      *
-     * @param end is given the exit code, and ends the process at once: what a clean end does may need what is broken
+     * @param end receives the exit code and must halt immediately, because a clean shutdown may depend on what has failed
      */
     public static void endProcess(IntConsumer end) {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         FatalErrors watching = new FatalErrors(end);
         watching.setContext(context);
         watching.start();
-        // Behind those that write: the error itself is in the log first.
+        // Added after the other appenders, so that the error is logged before the process halts.
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(watching);
         Thread.setDefaultUncaughtExceptionHandler(
                 (thread, failure) -> LOG.error("Thread {} ended by an error", thread.getName(), failure));
@@ -76,7 +75,7 @@ public final class FatalErrors extends AppenderBase<ILoggingEvent> {
         return false;
     }
 
-    /** A thread that could not be started is missing to who wanted it, and nothing else is broken. */
+    /** Failing to start a thread affects only the caller, so it is not fatal. */
     private static boolean isThreadLimit(Throwable error) {
         return String.valueOf(error.getMessage()).contains("native thread");
     }

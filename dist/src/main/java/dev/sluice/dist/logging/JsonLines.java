@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Each event as a JSON object on a line of its own, with a stack trace inside. */
+/** Encodes each log event, including any stack trace, as one line of JSON. */
 final class JsonLines extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};
-    /** All servers name a load so, by the same id. */
+    /** Matches a load id in a message. All servers use this form and the same id. */
     private static final Pattern LOAD = Pattern.compile("\\bload (\\d{12,18})\\b");
 
     @Override

@@ -11,22 +11,22 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.slf4j.LoggerFactory;
 
-/** Where a process writes its log; chosen by the command, before anything logs. */
+/** The logging modes of a process. Each command selects one before anything is logged. */
 public enum Logging {
-    /** Standard error, from INFO on: a server that a supervisor watches. */
+    /** Logs INFO and above to standard error, for a server run by a supervisor. */
     SERVER,
-    /** A rolling file: a cluster that runs beside somebody's terminal. */
+    /** Logs to a rolling file, for a cluster started from a terminal. */
     FILE,
-    /** Standard error, from WARN on: a tool. */
+    /** Logs WARN and above to standard error, for command-line tools. */
     QUIET;
 
-    /** Makes a file the log. */
+    /** Sends the log to the given file. */
     public static void toFile(Path file) {
         System.setProperty("sluice.log.file", file.toString());
         FILE.use();
     }
 
-    /** Makes it so, for the whole process. */
+    /** Applies this mode to the whole process. */
     public void use() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
@@ -51,7 +51,7 @@ public enum Logging {
         }
     }
 
-    /** Not in XML as the others: to read that takes as long as what many a tool does. */
+    /** Configured in code, because parsing an XML configuration takes as long as many tools take to run. */
     private static void beQuiet(LoggerContext context) {
         ToolLines lines = new ToolLines();
         lines.setContext(context);
@@ -65,8 +65,7 @@ public enum Logging {
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.ERROR);
         root.addAppender(appender);
-        // What a library warns of, such as a network card without an address, is nothing that whoever runs a tool could
-        // act on.
+        // Library warnings, such as a network interface without an address, are not actionable for a tool's user.
         context.getLogger("dev.sluice").setLevel(Level.WARN);
     }
 }

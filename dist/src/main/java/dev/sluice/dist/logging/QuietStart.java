@@ -4,14 +4,14 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
 
 /**
- * Logback as {@code sluice} starts it: {@link Logging#QUIET} until the command chooses another log. By itself it would look for a
- * configuration in all jars. This is only asked for when something wants to log, which most tools never do.
+ * An SLF4J provider that starts Logback in {@link Logging#QUIET} mode, until the command selects another. It skips Logback's search of all
+ * jars for a configuration, and is initialized only on first use, which most tools never reach.
  */
 public final class QuietStart extends LogbackServiceProvider {
-    /** Makes it so for this process; before anything logs. */
+    /** Selects this provider for the process. Call it before anything is logged. */
     public static void use() {
         System.setProperty("slf4j.provider", QuietStart.class.getName());
-        // Otherwise it says on standard error that it does as it was told.
+        // Otherwise SLF4J prints a notice about the explicit provider to standard error.
         System.setProperty("slf4j.internal.verbosity", "WARN");
     }
 

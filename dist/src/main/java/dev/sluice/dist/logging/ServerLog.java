@@ -18,9 +18,9 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The log of a server: on standard error or in files, as text or as JSON. */
+/** Configures a server's log: standard error or rolling files, as text or JSON. */
 public final class ServerLog {
-    /** With the one that is written: so many, each of up to {@link #FILE_BYTES_MAX}. */
+    /** The number of log files kept, including the active one. Each holds up to {@link #FILE_BYTES_MAX}. */
     private static final int FILES = 5;
 
     private static final long FILE_BYTES_MAX = 64L << 20;
@@ -31,7 +31,7 @@ public final class ServerLog {
     private ServerLog() {}
 
     /**
-     * Makes it so, for the whole process. Throws {@link ConfigException} if the file cannot be written.
+     * Configures logging for the whole process. Throws {@link ConfigException} if the file cannot be written.
      *
      * @param file null for standard error
      */

@@ -6,8 +6,8 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of {@link Logging#QUIET}. Most tools never write one, so only the first makes the pattern, for which Java reads all
- * time zones.
+ * The encoder for {@link Logging#QUIET}. It compiles its pattern lazily, because that loads the time zone database and most tools never
+ * log.
  */
 final class ToolLines extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};

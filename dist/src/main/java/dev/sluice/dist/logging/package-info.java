@@ -1,4 +1,4 @@
-/** Where a process writes its log. */
+/** Logging configuration for servers and tools. Start with {@link dev.sluice.dist.logging.Logging}. */
 @NullMarked
 package dev.sluice.dist.logging;
 

@@ -9,33 +9,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ports for the servers of this process and its children that no other user of this class takes in between.
+ * Allocates ports for the servers of this process and its children, without racing with other processes that use this class.
  *
- * <p>The ports below those that the kernel gives to outgoing connections (Linux: from 32768) are divided into blocks. A process owns
- * the block whose first port it listens on, until it ends, however it ends; within its block it hands out one port after the
- * other. A port that somebody else listens on at this moment is passed over.
+ * <p>The ports below the ephemeral range (which starts at 32768 on Linux) are divided into blocks. A process claims a block by listening on
+ * its first port, so the claim is released however the process exits. Ports within the block are handed out in sequence, skipping any that
+ * are in use.
  */
 public final class FreePorts {
     private static final String HOST = "127.0.0.1";
     private static final int FIRST_BLOCK = 10_000;
     private static final int BLOCKS = 11;
-    /** Half of a block is handed out; the other half is for what is at an offset, as the Raft port of a meta server. */
+    /** Only the lower half of a block is handed out. The upper half is for ports at an offset, such as a meta server's Raft port. */
     private static final int HALF_BLOCK = 1000;
 
     private static @Nullable Block block;
 
     private FreePorts() {}
 
-    /** So many different addresses of this machine. */
+    /** Returns {@code count} distinct free loopback addresses. */
     public static List<HostPort> find(int count) throws IOException {
         return find(count, 0);
     }
 
     /**
-     * So many different addresses of this machine, whose ports plus the offset are free as well.
+     * Returns {@code count} distinct free loopback addresses whose port plus {@code offset} is also free.
      *
-     * @param offset up to 1,000
-     * @throws IOException if there are no such ports, or other processes own all blocks
+     * @param offset at most 1,000
+     * @throws IOException if too few ports are free, or other processes own all blocks
      */
     public static synchronized List<HostPort> find(int count, int offset) throws IOException {
         Block own = block;
@@ -67,7 +67,7 @@ public final class FreePorts {
 
     private static final class Block {
         private final int first;
-        /** Listens for as long as this process lives: that is the claim. */
+        /** Stays open for the life of the process to hold the claim on the block. */
         @SuppressWarnings("UnusedVariable")
         private final ServerSocket claim;
 

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A whole cluster in this process. Servers can be stopped and started one by one; their data stays in the directory and is
- * found again. For one thread.
+ * Runs a complete cluster inside this process. Servers can be stopped and restarted individually, and keep their data in the layout's
+ * directory. Not thread-safe.
  */
 public final class Onebox implements AutoCloseable {
     private OneboxLayout layout;
@@ -25,7 +25,7 @@ public final class Onebox implements AutoCloseable {
         this.layout = layout;
     }
 
-    /** Starts all servers. Returns when they listen, which is before they serve; see {@link Readiness}. */
+    /** Starts all servers. Returns once they listen, which is before they can serve requests; see {@link Readiness}. */
     public static Onebox start(OneboxLayout layout) throws IOException {
         Files.createDirectories(layout.directory());
         Onebox onebox = new Onebox(layout);
@@ -42,26 +42,26 @@ public final class Onebox implements AutoCloseable {
         return layout;
     }
 
-    /** Servers that are started from here on have these options over those that they had. */
+    /** Overrides options for servers started after this call. */
     public void change(Map<String, String> options) {
         layout = layout.with(options);
     }
 
-    /** Starts the meta server at that position, from 0 up. */
+    /** Starts the meta server with the given zero-based index. */
     public void startMetaServer(int index) throws IOException {
         MetaServer server = new MetaServer(configOf(MetaOptions.schema(), layout.metaOptions(index)));
         server.start();
         metaServers.put(index, server);
     }
 
-    /** Starts the replica server at that position, from 0 up. */
+    /** Starts the replica server with the given zero-based index. */
     public void startReplicaServer(int index) throws IOException {
         ReplicaServer server = new ReplicaServer(configOf(ReplicaOptions.schema(), layout.replicaOptions(index)));
         server.start();
         replicaServers.put(index, server);
     }
 
-    /** Starts every server that does not run. */
+    /** Starts every server that is not running. */
     public void startStoppedServers() throws IOException {
         for (int i = 0; i < layout.metaServers().size(); i++) {
             if (!metaServers.containsKey(i)) {
@@ -75,13 +75,13 @@ public final class Onebox implements AutoCloseable {
         }
     }
 
-    /** What the meta server at that position has applied; empty if it does not run. */
+    /** Returns the state that the meta server has applied, or the empty state if it is not running. */
     public MetaState metaState(int index) {
         MetaServer server = metaServers.get(index);
         return server == null ? MetaState.EMPTY : server.state();
     }
 
-    /** Ends the meta server at that position; nothing happens if it does not run. */
+    /** Stops the meta server if it is running. */
     public void stopMetaServer(int index) {
         MetaServer server = metaServers.remove(index);
         if (server != null) {
@@ -89,7 +89,7 @@ public final class Onebox implements AutoCloseable {
         }
     }
 
-    /** Ends the replica server at that position; nothing happens if it does not run. */
+    /** Stops the replica server if it is running. */
     public void stopReplicaServer(int index) {
         ReplicaServer server = replicaServers.remove(index);
         if (server != null) {

@@ -15,22 +15,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which servers a onebox has, where they listen and where their data is.
+ * The servers, addresses and data directory of a onebox (a single-machine cluster).
  *
- * @param directory everything of the cluster lies below it
- * @param metaServers in the order of the group
- * @param replicaServers in order
- * @param overrides options by {@code section.name}, over those of the onebox; each server takes those that it has
+ * @param directory the root directory for all cluster files
+ * @param metaServers the meta servers, in group order
+ * @param replicaServers the replica servers, in index order
+ * @param overrides options by {@code section.name} that override the onebox defaults; each server applies those it supports
  */
 public record OneboxLayout(
         Path directory, List<HostPort> metaServers, List<HostPort> replicaServers, Map<String, String> overrides) {
-    /** The onebox of Pegasus: meta servers from here on. */
+    /** The default port of the first meta server, as in Pegasus' onebox. */
     public static final int META_PORT = 34601;
 
-    /** The onebox of Pegasus: replica servers from here on. */
+    /** The default port of the first replica server, as in Pegasus' onebox. */
     public static final int REPLICA_PORT = 34801;
 
-    /** Name of the block store provider that a onebox has: local files, by absolute paths. */
+    /** The name of the onebox's block store provider, which accesses local files by absolute path. */
     public static final String PROVIDER = "local_service";
 
     private static final String HOST = "127.0.0.1";
@@ -56,7 +56,7 @@ public record OneboxLayout(
                 Map.of());
     }
 
-    /** The same with options over those that are there; one that no server has is refused. */
+    /** Returns a copy with additional overrides. Rejects options that no server supports. */
     public OneboxLayout with(Map<String, String> more) {
         OneboxOptions.requireKnown(more.keySet());
         Map<String, String> all = new LinkedHashMap<>(overrides);
@@ -64,12 +64,12 @@ public record OneboxLayout(
         return new OneboxLayout(directory, metaServers, replicaServers, all);
     }
 
-    /** Throws if somebody listens where a server is to. */
+    /** Throws if any server's address is already in use. */
     void requireFreeAddresses() throws IOException {
         for (HostPort address :
                 Stream.concat(metaServers.stream(), replicaServers.stream()).toList()) {
             try (ServerSocket probe = new ServerSocket()) {
-                // What an earlier run left in TIME_WAIT is in nobody's way.
+                // Sockets that an earlier run left in TIME_WAIT must not count as a conflict.
                 probe.setReuseAddress(true);
                 probe.bind(new InetSocketAddress(address.host(), address.port()));
             } catch (BindException e) {
@@ -81,7 +81,7 @@ public record OneboxLayout(
         }
     }
 
-    /** Options of the meta server at that position, from 0 up. */
+    /** Returns the options of the meta server with the given zero-based index. */
     Map<String, String> metaOptions(int index) {
         HostPort self = metaServers.get(index);
         Map<String, String> options = new LinkedHashMap<>();
@@ -101,7 +101,7 @@ public record OneboxLayout(
         return options;
     }
 
-    /** Options of the replica server at that position, from 0 up. */
+    /** Returns the options of the replica server with the given zero-based index. */
     Map<String, String> replicaOptions(int index) {
         HostPort self = replicaServers.get(index);
         Map<String, String> options = new LinkedHashMap<>();
@@ -111,7 +111,7 @@ public record OneboxLayout(
         options.put(
                 "replication.data_dirs",
                 directory.resolve("replica-" + (index + 1)).toString());
-        // By itself each would take a quarter of the memory.
+        // By default each server would take a quarter of the machine's memory.
         options.put("pegasus.server.rocksdb_block_cache_capacity", "256M");
         addProvider(options);
         options.putAll(overrides);

@@ -8,20 +8,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Somebody who sets an option of a onebox means the servers that have it. */
+/** Applies each onebox option override only to the server types that support it. */
 final class OneboxOptions {
     private static final String PROVIDERS = "block_service.";
 
     private OneboxOptions() {}
 
-    /** The options without those overrides that this kind of server does not have. */
+    /** Returns the options without the overrides that the schema does not define. */
     static Map<String, String> known(ConfigSchema schema, Map<String, String> options, Map<String, String> overrides) {
         Map<String, String> known = new LinkedHashMap<>(options);
         overrides.keySet().stream().filter(name -> !has(schema, name)).forEach(known::remove);
         return known;
     }
 
-    /** An INI file of these options alone, by {@code section.name}. */
+    /** Formats only these options, keyed by {@code section.name}, as an INI file. */
     static String toIni(Map<String, String> options) {
         StringBuilder ini = new StringBuilder();
         new TreeMap<>(options).forEach((name, value) -> {
@@ -32,7 +32,7 @@ final class OneboxOptions {
         return ini.toString();
     }
 
-    /** Refuses an option that no server has. */
+    /** Throws if an option is unknown to both server types. */
     static void requireKnown(Iterable<String> names) {
         for (String name : names) {
             if (!has(MetaOptions.schema(), name) && !has(ReplicaOptions.schema(), name)) {

@@ -22,22 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A whole cluster of which each server is a process: {@code … meta-server --config …}, {@code … replica-server --config …}.
- * Its configuration and log lie in the directory under the server's name. The processes end when this one does, however it
- * ends. For one thread, beside which another may {@link #close}.
+ * Runs a complete cluster with one child process per server. Each server's configuration and log are stored in the layout's directory under
+ * the server's name. The children exit when this process does, even if it is killed. Not thread-safe, except that another thread may call
+ * {@link #close}.
  */
 public final class OneboxProcesses implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OneboxProcesses.class);
     private static final String OUR_CLASSES = System.getProperty("java.class.path");
     private static final long STOP_TIMEOUT_S = 20;
-    /** So a command begins the line that says why it failed. */
+    /** The prefix of the line in which a command reports why it failed. */
     private static final String FOR_USERS = "sluice: ";
 
     private static final List<String> JVM_OPTIONS = List.of("-Xmx512m", "-Xshare:auto", "-XX:+UseSerialGC");
-    /** What the launcher allows this process, since a later Java warns of it, the servers may do too. */
+    /** JVM options that the launcher passes to silence warnings of newer JDKs. Child processes inherit them. */
     private static final List<String> INHERITED_OPTIONS =
             List.of("--enable-native-access=", "--sun-misc-unsafe-memory-access=");
-    /** Whether Netty watches buffers for leaks; the servers do as this process does. */
+    /** Netty's leak detection property, which child processes inherit. */
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
     private OneboxLayout layout;
@@ -47,7 +47,7 @@ public final class OneboxProcesses implements AutoCloseable {
     private volatile boolean closing;
     private String classPath = OUR_CLASSES;
 
-    /** @param logBegan size of the log before the process began */
+    /** @param logBegan the size of the log file before the process started */
     private record Server(Process process, Path log, long logBegan) {}
 
     private OneboxProcesses(OneboxLayout layout, List<String> jvmOptions, IntFunction<List<String>> machines) {
@@ -57,30 +57,30 @@ public final class OneboxProcesses implements AutoCloseable {
     }
 
     /**
-     * Starts all processes. Returns at once; see {@link Readiness}.
+     * Starts all processes and returns immediately; see {@link Readiness}.
      *
-     * @throws IOException if somebody listens where a server is to: a cluster that is there already would answer in its place
+     * @throws IOException if a server's address is in use, because an existing cluster would answer in its place
      */
     public static OneboxProcesses start(OneboxLayout layout) throws IOException {
         return start(layout, List.of());
     }
 
-    /** The same with these options of the JVM after those that the processes always have. */
+    /** Starts all processes with additional JVM options, which follow the default ones. */
     public static OneboxProcesses start(OneboxLayout layout, List<String> jvmOptions) throws IOException {
         layout.requireFreeAddresses();
         return start(layout, jvmOptions, index -> List.of());
     }
 
-    /** Starts none yet. */
+    /** Creates the cluster without starting any server. */
     public static OneboxProcesses idle(OneboxLayout layout, List<String> jvmOptions) throws IOException {
         Files.createDirectories(layout.directory());
         return new OneboxProcesses(layout, jvmOptions, index -> List.of());
     }
 
     /**
-     * The same with each server on a machine of its own, or what passes for one.
+     * Starts each server on its own real or simulated machine.
      *
-     * @param machines the words before the command of the servers at that position, from 0 up, which run it there
+     * @param machines maps a zero-based server index to the command prefix that runs the server on its machine
      */
     public static OneboxProcesses start(
             OneboxLayout layout, List<String> jvmOptions, IntFunction<List<String>> machines) throws IOException {
@@ -100,61 +100,61 @@ public final class OneboxProcesses implements AutoCloseable {
         }
     }
 
-    /** Servers that are started from now on have these classes, which may be those of another release. */
+    /** Sets the class path for servers started after this call, for example to run another release. */
     public void useClasses(String ofClassPath) {
         classPath = ofClassPath;
     }
 
-    /** Servers that are started from now on listen where this layout says. */
+    /** Sets the layout for servers started after this call. */
     public void useLayout(OneboxLayout changed) {
         layout = changed;
     }
 
-    /** Starts the meta server at that position, from 0 up. */
+    /** Starts the meta server with the given zero-based index. */
     public void startMetaServer(int index) throws IOException {
         start(index, "meta-" + (index + 1), "meta-server", MetaOptions.schema(), layout.metaOptions(index));
     }
 
-    /** Starts the replica server at that position, from 0 up. */
+    /** Starts the replica server with the given zero-based index. */
     public void startReplicaServer(int index) throws IOException {
         start(index, "replica-" + (index + 1), "replica-server", ReplicaOptions.schema(), layout.replicaOptions(index));
     }
 
-    /** Asks the meta server at that position to end, as a service manager does, and waits until it has. */
+    /** Sends SIGTERM to the meta server and waits for it to exit. */
     public void stopMetaServer(int index) throws InterruptedException, TimeoutException {
         stop("meta-" + (index + 1));
     }
 
-    /** Asks the replica server at that position to end, as a service manager does, and waits until it has. */
+    /** Sends SIGTERM to the replica server and waits for it to exit. */
     public void stopReplicaServer(int index) throws InterruptedException, TimeoutException {
         stop("replica-" + (index + 1));
     }
 
-    /** Kills the meta server at that position as {@code kill -9} does, and waits until it is gone. */
+    /** Sends SIGKILL to the meta server and waits for it to exit. */
     public void killMetaServer(int index) throws InterruptedException {
         kill("meta-" + (index + 1));
     }
 
-    /** Kills the replica server at that position as {@code kill -9} does, and waits until it is gone. */
+    /** Sends SIGKILL to the replica server and waits for it to exit. */
     public void killReplicaServer(int index) throws InterruptedException {
         kill("replica-" + (index + 1));
     }
 
     /**
-     * Waits until the replica server at that position has ended by itself, and tells its exit code.
+     * Waits for the replica server to exit on its own, and returns its exit code.
      *
-     * @throws TimeoutException if it still runs after that time
+     * @throws TimeoutException if it is still running after the timeout
      */
     public int awaitReplicaServerEnd(int index, Duration timeout) throws InterruptedException, TimeoutException {
         return awaitEnd("replica-" + (index + 1), timeout);
     }
 
-    /** As {@link #awaitReplicaServerEnd}, of a meta server. */
+    /** Like {@link #awaitReplicaServerEnd}, for a meta server. */
     public int awaitMetaServerEnd(int index, Duration timeout) throws InterruptedException, TimeoutException {
         return awaitEnd("meta-" + (index + 1), timeout);
     }
 
-    /** Throws what a server said that has ended by itself. */
+    /** Throws with the server's last error message if any server has exited unexpectedly. */
     public void requireAllRun() throws IOException {
         for (Map.Entry<String, Server> each : running.entrySet()) {
             Server server = each.getValue();
@@ -165,7 +165,7 @@ public final class OneboxProcesses implements AutoCloseable {
         }
     }
 
-    /** The line for users if there is one, else the last that is no piece of a stack trace. */
+    /** Returns the last user-facing error in the log, or else the last line that is not a stack frame. */
     private static String lastWords(Server server) throws IOException {
         byte[] log = Files.readAllBytes(server.log());
         int from = (int) Math.min(server.logBegan(), log.length);
@@ -190,22 +190,22 @@ public final class OneboxProcesses implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Process id of the replica server at that position, which runs. */
+    /** Returns the process id of a running replica server. */
     public long replicaServerPid(int index) {
         return process("replica-" + (index + 1)).pid();
     }
 
-    /** Process id of the meta server at that position, which runs. */
+    /** Returns the process id of a running meta server. */
     public long metaServerPid(int index) {
         return process("meta-" + (index + 1)).pid();
     }
 
-    /** The data of the replica server at that position. */
+    /** Returns the replica server's data directory. */
     public Path replicaDirectory(int index) {
         return layout.directory().resolve("replica-" + (index + 1));
     }
 
-    /** Asks all processes to end, waits, and kills those that do not. */
+    /** Sends SIGTERM to all processes, and kills those that do not exit in time. */
     @Override
     public void close() {
         closing = true;
@@ -231,7 +231,7 @@ public final class OneboxProcesses implements AutoCloseable {
             throws IOException {
         Path config = layout.directory().resolve(name + ".ini");
         Map<String, String> known = OneboxOptions.known(schema, options, layout.overrides());
-        // Another release refuses options that it does not have.
+        // Another release would reject options that it does not know.
         Files.writeString(config, classPath.equals(OUR_CLASSES) ? schema.toIni(known) : OneboxOptions.toIni(known));
         List<String> command = new ArrayList<>(machines.apply(index));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -246,7 +246,7 @@ public final class OneboxProcesses implements AutoCloseable {
             command.add("-D" + LEAK_DETECTION + "=" + leakDetection);
         }
         command.addAll(jvmOptions);
-        // A killed process leaves the native library that it unpacked; here the next start finds and deletes it.
+        // A killed process leaves its extracted native library behind. A fixed directory lets the next start delete it.
         Path temporary = layout.directory().resolve(name + ".tmp");
         new LocalFileSystem().deleteTree(temporary);
         Files.createDirectories(temporary);

@@ -17,28 +17,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits until a cluster serves. */
+/** Waits until a cluster is ready to serve requests. */
 public final class Readiness {
     private static final long POLL_MS = 20;
     private static final long FORMAT_POLL_MS = 100;
 
     private Readiness() {}
 
-    /** Asked while a cluster is waited for: throws once that is of no more use. */
+    /** Called on every poll. Throws to abort the wait, for example when a server has exited. */
     @FunctionalInterface
     public interface Hope<E extends Exception> {
         void require() throws E;
     }
 
     /**
-     * Returns once all those replica servers are registered, and every partition of every app has its members. Throws {@link
-     * IllegalStateException} with what is missing if it takes longer than the time-out.
+     * Returns once the given number of replica servers are registered and every partition has all its members. Throws {@link
+     * IllegalStateException} if the servers do not register within the timeout.
      */
     public static void await(SluiceClient client, int replicaServers, int timeoutMs) {
         await(client, replicaServers, timeoutMs, () -> {});
     }
 
-    /** The same for as long as there is hope. */
+    /** Waits until the cluster is ready, or until {@code hope} throws. */
     public static <E extends Exception> void await(SluiceClient client, int replicaServers, int timeoutMs, Hope<E> hope)
             throws E {
         AdminClient admin = client.admin();
@@ -66,8 +66,8 @@ public final class Readiness {
     }
 
     /**
-     * Waits until the cluster writes the newest format version, which checkpoints and other features need. Returns what the version
-     * still waits for after the time-out, or at once if only the option {@code raise_format} holds it back.
+     * Waits until the cluster writes the newest format version, which checkpoints and other features need. Returns empty on success.
+     * Otherwise returns what blocks the upgrade, after the timeout or immediately if it is the {@code raise_format} option.
      */
     public static <E extends Exception> Optional<String> awaitNewestFormat(
             SluiceClient client, int timeoutMs, Hope<E> hope) throws E {
@@ -94,12 +94,12 @@ public final class Readiness {
         }
     }
 
-    /** True if the meta servers wait for {@code recover}. Takes until one leads. */
+    /** Returns true if the meta servers are waiting for {@code recover}. Blocks until there is a leader or the timeout expires. */
     public static boolean isUnderRecovery(SluiceClient client, int timeoutMs) {
         return isUnderRecovery(client, timeoutMs, () -> {});
     }
 
-    /** The same for as long as there is hope. */
+    /** Returns true if the meta servers are waiting for {@code recover}. Aborts if {@code hope} throws. */
     public static <E extends Exception> boolean isUnderRecovery(SluiceClient client, int timeoutMs, Hope<E> hope)
             throws E {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);

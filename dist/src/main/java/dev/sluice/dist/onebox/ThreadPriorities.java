@@ -2,12 +2,12 @@ package dev.sluice.dist.onebox;
 
 import java.util.List;
 
-/** How the JVM of a server hands the priorities of its threads on to the operating system. */
+/** JVM options that map a server's Java thread priorities to operating system nice values. */
 public final class ThreadPriorities {
     /**
-     * The lowest priority, which threads of loads have, is a nice value of 10: where processors are scarce they get about a
-     * tenth of what a thread that serves clients gets, and all that is left over. No other thread that we start has any but 0,
-     * nor those of the JVM of which it would raise some. Does not need any permission. The launcher {@code bin/sluice} has the same words.
+     * Maps the lowest priority, which load threads use, to nice 10. Under CPU contention they get about a tenth of the CPU time of a
+     * client-serving thread, plus any idle time. All other threads stay at nice 0, including those the JVM would raise. Requires no
+     * privileges. Keep in sync with {@code bin/sluice}.
      */
     public static final List<String> JVM_OPTIONS = List.of(
             "-XX:ThreadPriorityPolicy=1",

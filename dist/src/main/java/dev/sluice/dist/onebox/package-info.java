@@ -1,4 +1,4 @@
-/** A whole cluster on one machine, in this process or as processes of its own. */
+/** Runs a cluster on one machine, in this JVM or as child processes. Start with {@link dev.sluice.dist.onebox.Onebox}. */
 @NullMarked
 package dev.sluice.dist.onebox;
 

@@ -34,10 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory of an HDFS. Files come in under a name of their own and are renamed once they are whole, which HDFS does
- * atomically.
+ * A block store backed by an HDFS directory. Files are written under a temporary name and renamed atomically when complete.
  *
- * <p>One client for all threads: a connection to the name node, and one to a data node for each stream that is open.
+ * <p>All threads share one client, which has one connection to the name node and one data node connection per open stream.
  */
 final class HdfsBlockStore implements BlockStore {
     private static final Logger LOG = LoggerFactory.getLogger(HdfsBlockStore.class);
@@ -52,7 +51,7 @@ final class HdfsBlockStore implements BlockStore {
         this.root = root;
     }
 
-    /** Connects with the first call, not before. */
+    /** Creates the store. The connection is opened lazily on the first call. */
     static HdfsBlockStore open(HdfsSettings settings) throws BlockStoreException {
         Configuration configuration = new Configuration();
         settings.configDirectory().ifPresent(directory -> {
@@ -78,7 +77,7 @@ final class HdfsBlockStore implements BlockStore {
         } catch (IOException e) {
             throw failure(settings.nameNode().toString(), e);
         } catch (IllegalArgumentException e) {
-            // So it says that a name is not known.
+            // Hadoop reports an unknown host name this way.
             throw new BlockStoreException(Kind.PERMANENT, settings.nameNode() + ": " + reason(e) + hint(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -129,7 +128,7 @@ final class HdfsBlockStore implements BlockStore {
             RemoteIterator<FileStatus> children = client.files().listStatusIterator(path);
             while (children.hasNext()) {
                 Path child = children.next().getPath();
-                // A file is listed as itself.
+                // Listing a file returns the file itself.
                 if (!child.getName().startsWith(TEMPORARY_PREFIX) && child.depth() > path.depth()) {
                     names.add(child.getName());
                 }
@@ -235,7 +234,7 @@ final class HdfsBlockStore implements BlockStore {
                 isPermanent ? Kind.PERMANENT : Kind.TRANSIENT, path + ": " + reason + hint(cause), e);
     }
 
-    /** What somebody can do about it. */
+    /** Returns advice on fixing the error, or an empty string. */
     private static String hint(Exception e) {
         if (e instanceof UnknownHostException || e.getCause() instanceof UnknownHostException) {
             return " (the name node's host is not known here; is it a name service, give config=<directory> with"
@@ -250,13 +249,13 @@ final class HdfsBlockStore implements BlockStore {
         return e instanceof AccessControlException ? " (user=<name> says in whose name files are read)" : "";
     }
 
-    /** Its first line: what follows is the stack of a server. */
+    /** Returns the first line of the message; the rest is the server's stack trace. */
     private static String reason(Exception e) {
         String message = e.getMessage() == null ? e.toString() : e.getMessage();
         return message.lines().findFirst().orElse(e.toString());
     }
 
-    /** A part of a file. Closing it interrupts a read that waits: the client has no other way to end one. */
+    /** Reads a byte range. Closing it interrupts a blocked read, because the HDFS client has no other way to cancel one. */
     private static final class HdfsStream extends PartStream {
         private final FSDataInputStream in;
         private final String path;
@@ -299,7 +298,7 @@ final class HdfsBlockStore implements BlockStore {
                 }
                 isClosed = true;
                 if (reader != null) {
-                    // Whoever reads closes it then.
+                    // The reading thread closes the underlying stream.
                     isInterrupted = true;
                     reader.interrupt();
                     return;
@@ -317,12 +316,12 @@ final class HdfsBlockStore implements BlockStore {
             }
         }
 
-        /** True if it was closed meanwhile. */
+        /** Marks the end of a read. Returns true if the stream was closed during it. */
         private boolean end() {
             synchronized (lock) {
                 reader = null;
                 if (isInterrupted) {
-                    // It was meant for the read, not for what this thread does next.
+                    // Clear the interrupt, which was meant only for the read.
                     Thread.interrupted();
                 }
                 return isClosed;

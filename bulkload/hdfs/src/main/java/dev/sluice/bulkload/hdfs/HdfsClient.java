@@ -10,7 +10,7 @@ import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.hadoop.security.UserGroupInformation.AuthenticationMethod;
 import org.jspecify.annotations.Nullable;
 
-/** The client of a store, in the name of its user. Where that is a principal with a keytab, its ticket is renewed in time. */
+/** An HDFS client that acts as the configured user. Renews the Kerberos ticket if it logged in from a keytab. */
 final class HdfsClient implements AutoCloseable {
     private final DistributedFileSystem files;
     private final @Nullable UserGroupInformation login;
@@ -25,7 +25,7 @@ final class HdfsClient implements AutoCloseable {
         allowAuthentication(configuration);
         if (settings.keytabLogin().isPresent()) {
             HdfsSettings.KeytabLogin keytab = settings.keytabLogin().get();
-            // A principal of a service may stand for that of any host.
+            // Replaces a _HOST placeholder in the principal with the local host name.
             String principal = SecurityUtil.getServerPrincipal(keytab.principal(), "0.0.0.0");
             UserGroupInformation login = UserGroupInformation.loginUserFromKeytabAndReturnUGI(
                     principal, keytab.keytab().toString());
@@ -41,8 +41,8 @@ final class HdfsClient implements AutoCloseable {
     }
 
     /**
-     * Hadoop knows one way of authentication for the whole process. Once a store wants Kerberos it is that, and the others have to
-     * say that their clusters do without.
+     * Hadoop's authentication method is process-wide. Once any store enables Kerberos, stores on unsecured clusters must explicitly allow
+     * the fallback to simple authentication.
      */
     private static synchronized void allowAuthentication(Configuration configuration) {
         if (SecurityUtil.getAuthenticationMethod(configuration) == AuthenticationMethod.SIMPLE) {
@@ -52,7 +52,7 @@ final class HdfsClient implements AutoCloseable {
         }
     }
 
-    /** For one call: tickets end after some hours. */
+    /** Returns the file system, renewing the ticket if needed. Call it for each operation, because tickets expire. */
     DistributedFileSystem files() throws IOException {
         if (login != null) {
             login.checkTGTAndReloginFromKeytab();

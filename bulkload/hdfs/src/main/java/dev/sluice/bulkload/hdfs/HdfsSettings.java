@@ -11,13 +11,12 @@ import java.util.Optional;
 /**
  * The arguments of an HDFS store.
  *
- * @param nameNode {@code hdfs://host:port}, or {@code hdfs://name-service} that the configuration knows
- * @param root directory of the store; all paths are below it
- * @param user in whose name files are read and written; empty for the user of this process (or of HADOOP_USER_NAME)
- * @param keytabLogin the principal in whose name that is done where the cluster wants Kerberos; empty for the ticket that the
- *     process's user has
- * @param configDirectory has core-site.xml and hdfs-site.xml; empty if they are not needed
- * @param timeoutMs how long one call may wait for a name node or a data node
+ * @param nameNode {@code hdfs://host:port}, or {@code hdfs://name-service} for a name service defined in the configuration
+ * @param root the store's root directory; all paths are relative to it
+ * @param user the HDFS user; empty for the process user or HADOOP_USER_NAME
+ * @param keytabLogin the Kerberos login; empty to use the process user's ticket
+ * @param configDirectory contains core-site.xml and hdfs-site.xml; empty if they are not needed
+ * @param timeoutMs the timeout of one call to a name node or data node
  */
 record HdfsSettings(
         URI nameNode,
@@ -31,10 +30,10 @@ record HdfsSettings(
             "expected <name node> [<root>] [user=<name>] [principal=<name> keytab=<file>] [config=<directory>]"
                     + " [timeout_ms=<number>]";
 
-    /** A principal of Kerberos, and the file with its keys. */
+    /** A Kerberos principal and its keytab file. */
     record KeytabLogin(String principal, Path keytab) {}
 
-    /** Throws {@link IllegalArgumentException} with the section and the argument that is wrong. */
+    /** Parses the arguments. Throws {@link IllegalArgumentException} naming the section and the invalid argument. */
     static HdfsSettings of(BlockService service) {
         String section = "[block_service." + service.name() + "] args: ";
         List<String> plain =

@@ -1,4 +1,4 @@
-/** File sets in the Hadoop distributed file system. */
+/** The HDFS block store for file sets. Start with {@link dev.sluice.bulkload.hdfs.HdfsBlockStoreType}. */
 @NullMarked
 package dev.sluice.bulkload.hdfs;
 

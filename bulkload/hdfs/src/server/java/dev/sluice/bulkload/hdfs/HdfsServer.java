@@ -12,12 +12,12 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.jspecify.annotations.Nullable;
 
-/** A name node and a data node in this process, on loopback. */
+/** An in-process HDFS cluster for tests, with one name node and one data node on the loopback interface. */
 public final class HdfsServer implements AutoCloseable {
     private final MiniDFSCluster cluster;
     private MiniDFSCluster.@Nullable DataNodeProperties stopped;
 
-    /** Starts both; their files are in that directory. */
+    /** Starts the cluster with its data in the given directory. */
     public HdfsServer(Path directory) throws IOException {
         Configuration configuration = new Configuration();
         configuration.set(MiniDFSCluster.HDFS_MINIDFS_BASEDIR, directory.toString());
@@ -28,7 +28,7 @@ public final class HdfsServer implements AutoCloseable {
         cluster.waitActive();
     }
 
-    /** Of the name node. */
+    /** Returns the name node's port. */
     public int port() {
         return cluster.getNameNodePort();
     }
@@ -37,19 +37,19 @@ public final class HdfsServer implements AutoCloseable {
         return cluster.getFileSystem();
     }
 
-    /** A store below a root, of short patience. */
+    /** Opens a store at the given root, with a short timeout. */
     BlockStore store(String root, String... more) throws BlockStoreException {
         List<String> args = new ArrayList<>(List.of("127.0.0.1:" + port(), root, "timeout_ms=5000"));
         args.addAll(List.of(more));
         return new HdfsBlockStoreType().open(new BlockService("test", HdfsBlockStoreType.NAME, args));
     }
 
-    /** Ends the data node. */
+    /** Stops the data node. */
     public void stopDataNode() {
         stopped = cluster.stopDataNode(0);
     }
 
-    /** On the port that it had. */
+    /** Restarts the data node on its previous port. */
     public void startDataNode() throws IOException {
         cluster.restartDataNode(stopped, true);
         cluster.waitActive();

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
-/** A part of a file that somebody else opened and closes. */
+/** Reads a byte range of a file channel that the caller owns and closes. */
 final class FilePartStream extends InputStream {
     private final FileChannel channel;
     private final long end;

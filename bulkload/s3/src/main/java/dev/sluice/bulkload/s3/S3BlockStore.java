@@ -31,8 +31,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * A bucket, or what is below a prefix of one. A directory is what keys have in common: it is there as long as a file is in
- * it.
+ * A block store backed by an S3 bucket or a prefix in one. Directories are common key prefixes, so a directory exists only while it
+ * contains a file.
  */
 final class S3BlockStore implements BlockStore {
     private static final Logger LOG = LoggerFactory.getLogger(S3BlockStore.class);
@@ -41,17 +41,17 @@ final class S3BlockStore implements BlockStore {
 
     private static final long COPY_BYTES_MAX = 5L * 1024 * 1024 * 1024;
 
-    /** Of a condition: whatever is there. */
+    /** The If-None-Match value that matches any existing object. */
     private static final String ANY = "*";
 
     private final S3Settings settings;
     private final S3ClientSource clients;
     private final S3Failures failures;
 
-    /** Whether the bucket was seen. The answer to a HEAD does not say whether the file or the bucket is missing. */
+    /** True once the bucket is known to exist. A 404 response to HEAD does not say whether the object or the bucket is missing. */
     private volatile boolean bucketSeen;
 
-    /** Whether the server has refused a request because of its condition. */
+    /** True once the server has rejected If-None-Match as not implemented. */
     private volatile boolean ignoresConditions;
 
     S3BlockStore(S3Settings settings) {
@@ -113,7 +113,7 @@ final class S3BlockStore implements BlockStore {
         });
     }
 
-    /** Some servers pay no attention to the range, and answer with the whole file. */
+    /** Checks the returned range, because some servers ignore the Range header and return the whole object. */
     private InputStream rangeOf(ResponseInputStream<GetObjectResponse> in, String path, long offset, long length)
             throws BlockStoreException {
         String range = in.response().contentRange();
@@ -146,7 +146,7 @@ final class S3BlockStore implements BlockStore {
                             .substring(prefix.length(), below.prefix().length() - 1));
                 }
             }
-            // Tools that show buckets as directories put an empty file there, with the directory's own name.
+            // Some tools mark a directory with an empty object whose key is the prefix itself.
             names.remove("");
             return List.copyOf(names);
         });
@@ -193,7 +193,7 @@ final class S3BlockStore implements BlockStore {
         return RequestBody.fromContentProvider(() -> new FilePartStream(channel, offset, length), length, OCTETS);
     }
 
-    /** The array is read again with each attempt, and must not change before the call that it is for has ended. */
+    /** Wraps the array without copying. Each attempt rereads it, so it must not change until the call returns. */
     static RequestBody body(byte[] bytes, int length) {
         return RequestBody.fromContentProvider(() -> new ByteArrayInputStream(bytes, 0, length), length, OCTETS);
     }
@@ -204,7 +204,7 @@ final class S3BlockStore implements BlockStore {
                 client -> client.putObject(request -> request.bucket(bucket()).key(key), body));
     }
 
-    /** Puts a file that must not be there yet; hears "exists" also of a first attempt whose answer was lost. */
+    /** Creates an object that must not exist yet. Identical existing content counts as success: a response may have been lost. */
     void putNew(String path, String key, byte[] bytes, int length) throws BlockStoreException {
         try {
             ifNoneThere(
@@ -224,14 +224,14 @@ final class S3BlockStore implements BlockStore {
         }
     }
 
-    /** A request that makes a file under a condition, null for none. */
+    /** A write request that takes an If-None-Match value, or null for an unconditional write. */
     interface Conditional {
         void send(@Nullable String condition) throws BlockStoreException;
     }
 
     /**
-     * Sends a request that is to make a file only if there is none. A server that does not know the condition is asked for the file
-     * instead: that is as good as long as nobody else makes it at the same time.
+     * Sends a request that creates an object only if it does not exist. If the server does not support If-None-Match, falls back to
+     * checking for the object first, which is safe only without concurrent writers.
      */
     void ifNoneThere(String path, Conditional request) throws BlockStoreException {
         if (!ignoresConditions) {
@@ -262,7 +262,7 @@ final class S3BlockStore implements BlockStore {
         throw BlockWriter.exists(path);
     }
 
-    /** True for the answer that there is such a file, to a request that asked for none. */
+    /** Returns true if a conditional write failed because the object exists (HTTP 412). */
     static boolean isPreconditionFailed(BlockStoreException e) {
         return e.getCause() instanceof S3Exception answer && answer.statusCode() == 412;
     }
@@ -277,7 +277,7 @@ final class S3BlockStore implements BlockStore {
         }
     }
 
-    /** The store does it; only a file that is larger than the protocol allows for that goes through this process. */
+    /** Uses a server-side copy. Only objects above S3's size limit for that are streamed through this process. */
     @Override
     public void copy(String from, String to) throws BlockStoreException {
         String target = keyToWrite(to);
@@ -337,7 +337,7 @@ final class S3BlockStore implements BlockStore {
         return failures;
     }
 
-    /** One call of the store, with its failure in the words of a block store. */
+    /** Runs one S3 call and translates its failure to a block store exception. */
     <T> T call(String path, Call<T> call) throws BlockStoreException {
         try {
             return call.on(clients.get());
@@ -349,7 +349,7 @@ final class S3BlockStore implements BlockStore {
         }
     }
 
-    /** A call that makes a file: that there is no such file is no answer to it. */
+    /** Runs a write. For a write, "not found" can only mean that the bucket is missing. */
     <T> T callToWrite(String path, Call<T> call) throws BlockStoreException {
         try {
             T result = call(path, call);
@@ -376,7 +376,7 @@ final class S3BlockStore implements BlockStore {
             if (e.statusCode() == 404) {
                 throw failures.noSuchBucket(path, e);
             }
-            // Who may read the files may still be forbidden to ask for the bucket.
+            // Credentials that can read objects may lack the permission for HeadBucket.
             LOG.debug("{}: whether the bucket exists is not known: {}", bucket(), e.getMessage());
         }
     }
@@ -402,7 +402,7 @@ final class S3BlockStore implements BlockStore {
                 : settings.prefix() + "/" + inner;
     }
 
-    /** What is asked of the client. */
+    /** An operation on the S3 client. */
     interface Call<T> {
         T on(S3Client client) throws BlockStoreException;
     }

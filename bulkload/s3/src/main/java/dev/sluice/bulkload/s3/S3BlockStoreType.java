@@ -8,33 +8,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Opens stores in buckets: type {@code s3_service}, scheme {@code s3}.
+ * Opens S3 block stores: type {@code s3_service}, scheme {@code s3}.
  *
- * <p>The arguments of a section are words {@code key=value}:
+ * <p>The configuration section takes {@code key=value} arguments:
  *
  * <ul>
  *   <li>{@code bucket}: required.
- *   <li>{@code prefix}: directory in the bucket that all paths are below; none if it is not given.
- *   <li>{@code region}: otherwise the one that the AWS tools would use, or else us-east-1.
- *   <li>{@code endpoint}: http or https URL of a server that speaks S3; otherwise that of AWS for the region.
- *   <li>{@code path_style}: {@code true} for the bucket in the path of the URL, {@code false} for the bucket in the host's
- *       name; otherwise {@code true} if an endpoint is given.
- *   <li>{@code credentials_file}: file as the AWS tools write it, read again when it changes; otherwise credentials come
- *       from where the AWS tools look: environment, {@code ~/.aws}, container, instance.
- *   <li>{@code profile}: section of that file, or of the files in {@code ~/.aws}.
- *   <li>{@code timeout_ms}: longest wait for one answer, 30000 if it is not given. A call makes up to three attempts.
- *   <li>{@code connections_max}: connections at the same time, 64 if it is not given. An open stream holds one.
- *   <li>{@code part_bytes}: larger files are written in parts of this size, 16777216 if it is not given, at least 5242880. A
- *       writer holds one part in memory.
+ *   <li>{@code prefix}: key prefix for all paths. Default: none.
+ *   <li>{@code region}: defaults to the region that the AWS tools would use, or else us-east-1.
+ *   <li>{@code endpoint}: http or https URL of an S3-compatible server. Default: the AWS endpoint of the region.
+ *   <li>{@code path_style}: {@code true} for path-style URLs, {@code false} for virtual-hosted style. Default: {@code true} if an
+ *       endpoint is set.
+ *   <li>{@code credentials_file}: an AWS credentials file, reloaded when it changes. Default: the AWS provider chain
+ *       (environment, {@code ~/.aws}, container, instance).
+ *   <li>{@code profile}: the profile in that file, or in the files in {@code ~/.aws}.
+ *   <li>{@code timeout_ms}: timeout per attempt. Default: 30000. A call makes up to three attempts.
+ *   <li>{@code connections_max}: maximum concurrent connections. Default: 64. Each open stream holds one.
+ *   <li>{@code part_bytes}: multipart upload part size, at least 5242880. Default: 16777216. A writer buffers one part in memory.
  * </ul>
  *
- * <p>There is no argument for a secret: arguments are shown and logged.
+ * <p>Secrets cannot be passed as arguments, because arguments are displayed and logged.
  */
 public final class S3BlockStoreType implements BlockStoreType {
-    /** What a section gives as its type. */
+    /** The type name in a configuration section. */
     public static final String NAME = "s3_service";
 
-    /** Scheme of the URIs that lead into a bucket. */
+    /** The URI scheme of S3 locations. */
     public static final String SCHEME = "s3";
 
     @Override
@@ -59,7 +58,7 @@ public final class S3BlockStoreType implements BlockStoreType {
             throw new IllegalArgumentException(uri + ": no bucket, expected s3://bucket/path");
         }
         if (bucket.contains("@")) {
-            // What stands before it may be a secret.
+            // The user info may be a secret, so the message omits it.
             throw new IllegalArgumentException("s3://…@" + bucket.substring(bucket.lastIndexOf('@') + 1)
                     + ": credentials do not belong into a URI, expected s3://bucket/path and credentials_file=<file>");
         }

@@ -18,7 +18,7 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
-/** The one client of a store. It is built when it is first needed, as the search for a region may ask the network. */
+/** Holds a store's S3 client. The client is built lazily, because region discovery may need the network. */
 final class S3ClientSource implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 3;
 
@@ -64,14 +64,14 @@ final class S3ClientSource implements AutoCloseable {
                 .region(region())
                 .credentialsProvider(from)
                 .forcePathStyle(settings.pathStyle())
-                // Many servers that speak S3 know no other checksums than the ones that a request must have.
+                // Many S3-compatible servers support only the mandatory checksums.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .httpClientBuilder(Apache5HttpClient.builder()
                         .maxConnections(settings.connectionsMax())
                         .connectionTimeout(timeout)
                         .socketTimeout(timeout)
-                        // Earlier than the attempt ends, so that it is told apart from a server that does not answer.
+                        // Below the attempt timeout, to tell pool exhaustion from an unresponsive server.
                         .connectionAcquisitionTimeout(Duration.ofMillis(settings.connectionWaitMs()))
                         .tcpKeepAlive(true))
                 .overrideConfiguration(override -> override.apiCallAttemptTimeout(timeout)
@@ -88,7 +88,7 @@ final class S3ClientSource implements AutoCloseable {
                 .or(() -> found(new SystemSettingsRegionProvider()))
                 .or(() -> found(new AwsProfileRegionProvider(
                         ProfileFile::defaultProfileFile, settings.profile().orElse(null))))
-                // Only on a machine of AWS somebody answers; a server of one's own takes any region.
+                // Instance metadata exists only on AWS, and a self-hosted server accepts any region.
                 .or(() ->
                         settings.endpoint().isPresent() ? Optional.empty() : found(new InstanceProfileRegionProvider()))
                 .orElse(Region.US_EAST_1);
@@ -98,7 +98,7 @@ final class S3ClientSource implements AutoCloseable {
         try {
             return Optional.ofNullable(provider.getRegion());
         } catch (SdkClientException | IllegalArgumentException e) {
-            // Nobody says one, or somebody an empty one.
+            // The region is unset or empty.
             return Optional.empty();
         }
     }

@@ -12,10 +12,10 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
-/** Finds credentials when they are first needed, and says plainly that there are none. */
+/** Resolves AWS credentials lazily, and throws a dedicated exception if there are none. */
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     private final AwsCredentialsProvider places;
-    /** Those of the places that may have to ask a service. */
+    /** The providers in the chain that may call a remote service. */
     private final List<Supplier<AwsCredentialsProvider>> services;
 
     private S3Credentials(AwsCredentialsProvider places, List<Supplier<AwsCredentialsProvider>> services) {
@@ -51,7 +51,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
         }
     }
 
-    /** The SDK's chain of places keeps no causes: whoever has a service to ask is asked once more for its own. */
+    /** The SDK's provider chain discards causes, so this calls each service-backed provider again to get its actual error. */
     private RuntimeException findReason(RuntimeException failure) {
         for (Supplier<AwsCredentialsProvider> service : services) {
             AwsCredentialsProvider provider = service.get();
@@ -83,8 +83,8 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     }
 
     /**
-     * No place had credentials, or the service that gives them out did not. What the SDK says about it is kept as the cause
-     * only: it may quote a file.
+     * Thrown if no provider has credentials or the credentials service failed. The SDK's message is kept only in the cause, because it may
+     * quote a credentials file.
      */
     static final class MissingException extends RuntimeException {
         MissingException(RuntimeException cause) {

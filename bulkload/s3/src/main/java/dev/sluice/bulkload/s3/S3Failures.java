@@ -20,11 +20,11 @@ import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 
-/** Says of what went wrong whether asking again can help, and what to do if not: in one line, without any secret. */
+/** Classifies S3 errors as transient or permanent, and builds one-line messages with advice and without secrets. */
 final class S3Failures {
     private static final int WORDS_CHARS_MAX = 300;
 
-    /** Codes of answers whose status alone would say the opposite. */
+    /** Error codes that are retryable regardless of the HTTP status. */
     private static final Set<String> TRANSIENT_CODES = Set.of(
             "SlowDown",
             "RequestTimeout",
@@ -39,8 +39,7 @@ final class S3Failures {
             "ConditionalRequestConflict",
             "BadDigest",
             "IncompleteBody",
-            // The parts expired, or a repeated commit found that the first one was done: the file is to be written
-            // again.
+            // The upload expired, or a retried commit had already succeeded. The file must be rewritten.
             "NoSuchUpload");
 
     private static final Set<String> CREDENTIALS_CODES = Set.of(
@@ -99,7 +98,7 @@ final class S3Failures {
         if (code.equals("NoSuchBucket")) {
             return noSuchBucket(path, e);
         }
-        // A commit of several parts may fail with the status of success.
+        // CompleteMultipartUpload can fail with HTTP status 200.
         if (isTransient(e)) {
             return brokenOff(path, words(e), e);
         }
@@ -205,7 +204,7 @@ final class S3Failures {
         return brokenOff(path, oneLine(lastWords(e)), e);
     }
 
-    /** Roles and single sign-on have a service behind them, which fails as any other does. */
+    /** Classifies a credentials failure. Roles and single sign-on depend on a remote service, which can fail transiently. */
     private BlockStoreException ofCredentials(String path, S3Credentials.MissingException e) {
         String words = "no credentials for bucket '" + settings.bucket() + "': ";
         AwsServiceException answer = find(e, AwsServiceException.class);
@@ -217,7 +216,7 @@ final class S3Failures {
         }
         NoSuchFileException file = find(e, NoSuchFileException.class);
         if (file != null) {
-            // Single sign-on leaves its token in a JSON file.
+            // Single sign-on caches its token in a JSON file.
             String advice = file.getFile().endsWith(".json") ? ": log in with aws sso login" : "";
             return permanent(path, words + "there is no file " + oneLine(file.getFile()) + advice, e);
         }
@@ -254,7 +253,7 @@ final class S3Failures {
                                 .orElse(""));
     }
 
-    /** The store's own words. */
+    /** Formats the status, error code and message that the server returned. */
     private static String words(AwsServiceException e) {
         StringBuilder words = new StringBuilder("answer ").append(e.statusCode());
         String code = code(e);
@@ -269,7 +268,7 @@ final class S3Failures {
         return oneLine(words.toString());
     }
 
-    /** What the innermost cause says: what the SDK wraps around it is the same for every call. */
+    /** Returns the root cause's message. The SDK's wrapper messages are the same for every call. */
     private static String lastWords(Throwable e) {
         Throwable last = e;
         while (last.getCause() != null && last.getCause() != last) {

@@ -9,8 +9,8 @@ import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
- * The answer to a read of a part. Closed at its end it gives its connection back; closed before, it ends the connection, so
- * that a read that waits in another thread ends too, and nothing is fetched that nobody wants.
+ * The body of a ranged GET. Closing it after a complete read returns the connection to the pool. Closing it earlier aborts the connection,
+ * which unblocks a read in another thread and avoids downloading the rest.
  */
 final class S3RangeStream extends InputStream {
     private final ResponseInputStream<GetObjectResponse> in;
@@ -22,8 +22,8 @@ final class S3RangeStream extends InputStream {
     private volatile boolean closed;
 
     /**
-     * @param length bytes that were asked for
-     * @param answered bytes that the store promises; null if it does not say
+     * @param length the number of bytes requested
+     * @param answered the response's Content-Length; null if absent
      */
     S3RangeStream(
             ResponseInputStream<GetObjectResponse> in,

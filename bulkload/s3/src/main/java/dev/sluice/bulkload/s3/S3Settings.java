@@ -16,11 +16,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a section says about its bucket; {@link S3BlockStoreType} explains the arguments.
+ * The parsed arguments of an S3 store, which {@link S3BlockStoreType} documents.
  *
- * @param prefix directory that all paths are below, without a slash at its ends; may be empty
- * @param timeoutMs longest wait for one answer
- * @param partBytes size of the parts that large files are written in
+ * @param prefix the key prefix of all paths, without leading or trailing slash; may be empty
+ * @param timeoutMs the timeout per attempt
+ * @param partBytes the part size of multipart uploads
  */
 record S3Settings(
         String bucket,
@@ -54,7 +54,7 @@ record S3Settings(
     private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{1,254}");
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?");
 
-    /** Throws {@link IllegalArgumentException} with the section, the argument, and what is expected. */
+    /** Parses the arguments. Throws {@link IllegalArgumentException} naming the section, the argument and the expected value. */
     static S3Settings of(BlockService service) {
         Arguments args = Arguments.parse(service);
         Optional<URI> endpoint = args.endpoint();
@@ -71,7 +71,7 @@ record S3Settings(
                 args.number("part_bytes", PART_BYTES_DEFAULT, PART_BYTES_MIN, PART_BYTES_MAX));
     }
 
-    /** The place in the words of the AWS tools. */
+    /** Returns the path as an {@code s3://} URI. */
     String describe(String path) {
         StringBuilder text = new StringBuilder("s3://").append(bucket);
         for (String part : new String[] {prefix, path.startsWith("/") ? path.substring(1) : path}) {
@@ -82,17 +82,17 @@ record S3Settings(
         return text.toString();
     }
 
-    /** Longest wait for one of the connections. */
+    /** Returns the timeout for acquiring a pooled connection. */
     int connectionWaitMs() {
         return Math.max(1, timeoutMs / 2);
     }
 
-    /** Whom the store asks, for messages. */
+    /** Returns the server's name for error messages. */
     String server() {
         return endpoint.map(URI::toString).orElse("AWS");
     }
 
-    /** The words of one section. */
+    /** The key-value arguments of one configuration section. */
     private record Arguments(String section, Map<String, String> values) {
         static Arguments parse(BlockService service) {
             String section = "[block_service." + service.name() + "] args";
@@ -101,7 +101,7 @@ record S3Settings(
                 String word = service.args().get(i);
                 int equals = word.indexOf('=');
                 String key = equals < 0 ? "" : word.substring(0, equals);
-                // A word that is not understood is not repeated: it may be a secret.
+                // Never echo an unrecognized argument's value: it may be a secret.
                 if (equals < 0) {
                     throw new IllegalArgumentException(section + ": word " + (i + 1)
                             + " has no '=', expected <key>=<value> with a key of " + KEYS);

@@ -10,9 +10,9 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** A file on its way into a bucket in parts. Closed before it is complete it takes them away again. */
+/** A multipart upload. Closing it before completion aborts the upload and discards its parts. */
 final class S3Upload implements AutoCloseable {
-    /** More the protocol does not allow. */
+    /** S3's limit on the number of parts. */
     static final int PARTS_MAX = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(S3Upload.class);
@@ -58,9 +58,9 @@ final class S3Upload implements AutoCloseable {
     }
 
     /**
-     * Makes the file visible.
+     * Completes the upload, which makes the object visible.
      *
-     * @param isNew true if there must be none yet
+     * @param isNew true to fail if the object already exists
      */
     void complete(boolean isNew) throws BlockStoreException {
         S3BlockStore.Conditional request = condition -> store.callToWrite(
@@ -82,7 +82,7 @@ final class S3Upload implements AutoCloseable {
         ended = true;
     }
 
-    /** Parts that cannot be taken away now cost space, but nobody sees them; buckets can let them expire. */
+    /** A failed abort is only logged. Orphaned parts use space but are invisible, and a lifecycle rule can expire them. */
     @Override
     public void close() {
         if (ended) {

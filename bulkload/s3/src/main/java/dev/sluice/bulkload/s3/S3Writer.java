@@ -5,7 +5,7 @@ import dev.sluice.bulkload.store.BlockWriter;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Collects one part in memory. A file that fits into it goes out as one, at the commit. */
+/** Buffers one part in memory. A file that fits in one part is sent with a single PUT on commit. */
 final class S3Writer extends BlockWriter {
     private static final int BUFFER_BYTES_MIN = 64 * 1024;
 
@@ -103,7 +103,7 @@ final class S3Writer extends BlockWriter {
         broken = false;
     }
 
-    /** After a part that was not taken it is not known any more what the file would have in it. */
+    /** Throws if the writer is closed or a part upload failed, which leaves the object's content unknown. */
     private void requireOpen() throws BlockStoreException {
         if (ended) {
             throw store.failures().permanent(path, "the writer is closed", null);

@@ -1,8 +1,8 @@
 /**
- * Block stores in buckets of S3, or of a server that speaks its protocol.
+ * The block store for Amazon S3 and S3-compatible servers. Start with {@link dev.sluice.bulkload.s3.S3BlockStoreType}.
  *
- * <p>Opening a store asks nobody; the first call does. Credentials come from the places where the AWS tools look, or from a
- * file, and are in no message and no log line.
+ * <p>Opening a store makes no network request; the first call does. Credentials come from the AWS provider chain or a file, and never
+ * appear in error messages or logs.
  */
 @NullMarked
 package dev.sluice.bulkload.s3;

@@ -19,19 +19,19 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
- * A server that speaks S3, in a process of its own on the loopback interface. The system property {@code s3proxy.jar} says where its
- * program is.
+ * An S3-compatible server for tests, run as a child process on the loopback interface. The system property {@code s3proxy.jar} gives the
+ * path of its jar.
  */
 public final class S3Server implements AutoCloseable {
-    /** Names the user whom the server knows. */
+    /** The access key id that the server accepts. */
     public static final String ACCESS_KEY_ID = "sluice-test";
 
-    /** What that user signs with. */
+    /** The secret key for that access key id. */
     public static final String SECRET_ACCESS_KEY = "only-for-this-test-4711";
 
     private static final Duration START_MAX = Duration.ofSeconds(60);
 
-    /** Below those that the system gives to outgoing connections, so that none has the port when the server starts again. */
+    /** Below the ephemeral port range, so that no outgoing connection takes the port during a restart. */
     private static final int PORT_MIN = 20_000;
 
     private static final int PORT_MAX = 32_000;
@@ -46,19 +46,19 @@ public final class S3Server implements AutoCloseable {
         this.provider = provider;
         this.port = port;
         this.process = launch();
-        // A test that is broken off leaves no server behind.
+        // Kill the server even if the test is aborted.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> process.destroyForcibly(), "s3-server-end"));
     }
 
     /**
-     * Starts a server and returns when it answers. Its files are in that directory, and there again when it is started again;
-     * so a key below the key of a file is an error to it, and not merely missing.
+     * Starts a server and waits until it responds. Objects are stored as files in the directory and survive a restart. As a result, a key
+     * nested under an existing object's key gives an error instead of "not found".
      */
     public static S3Server start(Path directory) throws IOException {
         return start(directory, "filesystem-nio2");
     }
 
-    /** Starts a server and returns when it answers. It forgets its files when it ends; its log is in that directory. */
+    /** Starts a server that keeps objects in memory, and waits until it responds. Its log is written to the directory. */
     public static S3Server startInMemory(Path directory) throws IOException {
         return start(directory, "transient-nio2");
     }
@@ -69,7 +69,7 @@ public final class S3Server implements AutoCloseable {
                 directory.resolve("credentials"),
                 "[default]\naws_access_key_id = " + ACCESS_KEY_ID + "\naws_secret_access_key = " + SECRET_ACCESS_KEY
                         + "\n");
-        // Another process may take a port between the look for it and the start.
+        // Another process may take the port between the probe and the server's start.
         for (int attempt = 0; attempt < 5; attempt++) {
             S3Server server = new S3Server(directory, provider, freePort());
             if (server.awaitAnswer()) {
@@ -80,12 +80,12 @@ public final class S3Server implements AutoCloseable {
         throw new IOException("the S3 server does not start: " + Files.readString(directory.resolve("log")));
     }
 
-    /** Whether its process runs. */
+    /** Returns true if the server process is alive. */
     public boolean isRunning() {
         return process.isAlive();
     }
 
-    /** Starts it again, on the same port and with the same files. */
+    /** Restarts the server on the same port and directory. */
     public void restart() throws IOException {
         kill();
         process = launch();
@@ -94,7 +94,7 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    /** Ends it as a crash would, and returns when it is gone. */
+    /** Kills the server to simulate a crash, and waits for it to exit. */
     public void kill() {
         process.destroyForcibly();
         await().atMost(START_MAX).until(() -> !process.isAlive());
@@ -105,17 +105,17 @@ public final class S3Server implements AutoCloseable {
         kill();
     }
 
-    /** Where it listens. */
+    /** Returns the server's URL. */
     public URI endpoint() {
         return URI.create("http://127.0.0.1:" + port);
     }
 
-    /** A file of credentials that the server accepts. */
+    /** Returns a credentials file that the server accepts. */
     public Path credentialsFile() {
         return directory.resolve("credentials");
     }
 
-    /** What a section says to reach a bucket of this server. */
+    /** Returns the block store arguments for a bucket on this server. */
     public List<String> args(String bucket) {
         return List.of(
                 "bucket=" + bucket,
@@ -124,7 +124,7 @@ public final class S3Server implements AutoCloseable {
                 "credentials_file=" + credentialsFile());
     }
 
-    /** A client of the server, for what a store does not do. */
+    /** Returns a raw S3 client, for operations that a block store does not offer. */
     public S3Client client() {
         return S3Client.builder()
                 .endpointOverride(endpoint())
@@ -135,7 +135,7 @@ public final class S3Server implements AutoCloseable {
                 .build();
     }
 
-    /** Makes a bucket. */
+    /** Creates a bucket. */
     public void createBucket(String bucket) {
         try (S3Client client = client()) {
             client.createBucket(request -> request.bucket(bucket));
@@ -173,7 +173,7 @@ public final class S3Server implements AutoCloseable {
                 .start();
     }
 
-    /** Returns false if the process ended instead. */
+    /** Waits until the server responds. Returns false if the process exits first. */
     private boolean awaitAnswer() {
         await().atMost(START_MAX)
                 .pollDelay(Duration.ZERO)
@@ -204,7 +204,7 @@ public final class S3Server implements AutoCloseable {
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException e) {
-                // Somebody has it.
+                // The port is in use; try another.
             }
         }
         throw new IOException("no free port from " + PORT_MIN + " to " + PORT_MAX);

@@ -33,10 +33,10 @@ import org.apache.hadoop.fs.RawLocalFileSystem;
 import org.apache.hadoop.security.AccessControlException;
 
 /**
- * A file system of Hadoop as a store, for the small files of a set: what is written stays in memory until its commit.
+ * Adapts a Hadoop file system to a block store for a set's small metadata files. Writes are buffered in memory until commit.
  *
- * <p>A file is replaced in one step by HDFS, by object stores that show a file when it is closed, and on the machine's own disk.
- * Other file systems take the old one away first.
+ * <p>Replacing a file is atomic on HDFS, on the local disk, and on object stores that publish a file on close. Other file systems delete
+ * the old file first.
  */
 final class HadoopStore implements BlockStore {
     private static final String TEMPORARY_PREFIX = ".sluice-tmp-";
@@ -121,7 +121,7 @@ final class HadoopStore implements BlockStore {
                 throw new BlockStoreException(Kind.TRANSIENT, path + ": could not be deleted");
             }
         } catch (FileNotFoundException e) {
-            // That was asked for.
+            // Already deleted.
         } catch (IOException e) {
             throw failure(path, e);
         }
@@ -133,7 +133,7 @@ final class HadoopStore implements BlockStore {
         return new Path(uri.getScheme(), uri.getAuthority(), path.startsWith("/") ? path : "/" + path).toString();
     }
 
-    /** The file system is somebody else's. */
+    /** Does nothing, because the caller owns the file system. */
     @Override
     public void close() {}
 
@@ -150,7 +150,7 @@ final class HadoopStore implements BlockStore {
         boolean isPermanent = e instanceof AccessControlException
                 || e instanceof FileAlreadyExistsException
                 || e instanceof InterruptedIOException;
-        // HDFS says so of a path below a file, and forbids it.
+        // HDFS reports a path below a file as an access violation with this message.
         boolean isMissing = e instanceof FileNotFoundException
                 || String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT).contains("is not a directory");
         Kind kind = isMissing ? Kind.NOT_FOUND : isPermanent ? Kind.PERMANENT : Kind.TRANSIENT;
@@ -190,7 +190,7 @@ final class HadoopStore implements BlockStore {
             }
         }
 
-        /** Object stores look first and write then: of two who do it at the same time both may succeed. */
+        /** Not atomic on object stores, which check and then write: two concurrent writers may both succeed. */
         @Override
         public void commitNew() throws BlockStoreException {
             try {
@@ -230,7 +230,7 @@ final class HadoopStore implements BlockStore {
             try {
                 put(temporary, false);
                 if (files instanceof RawLocalFileSystem) {
-                    // It replaces what is there, in one step.
+                    // A local rename replaces the target atomically.
                     if (!files.rename(temporary, file)) {
                         throw new IOException(temporary + ": could not be renamed to " + file);
                     }
@@ -248,7 +248,7 @@ final class HadoopStore implements BlockStore {
         }
     }
 
-    /** Every file system can rename a file over another, but shows it to those that are derived from it only. */
+    /** Exposes Hadoop's overwriting rename, which is protected and only accessible to subclasses. */
     private static final class Renaming extends FilterFileSystem {
         Renaming(FileSystem files) {
             super(files);

@@ -13,7 +13,7 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 
-/** Which columns of the input hold what, each cast to the one type that is worked with. */
+/** Selects the key, value and TTL columns of the input and casts each to its canonical type. */
 final class InputColumns {
     private static final List<DataType> BYTES = List.of(DataTypes.BinaryType, DataTypes.StringType);
     private static final List<DataType> SECONDS = List.of(DataTypes.IntegerType, DataTypes.LongType);
@@ -30,7 +30,7 @@ final class InputColumns {
         this.ttl = ttl;
     }
 
-    /** Throws {@link IllegalArgumentException} for a column that is not there or has another type. */
+    /** Resolves the columns. Throws {@link IllegalArgumentException} if one is missing or has an unsupported type. */
     static InputColumns resolve(Dataset<Row> data, Map<String, String> options) {
         Column hashKey = require(data, options, WriteOptions.HASH_KEY, "hash_key", BYTES);
         Optional<Column> sortKey = find(data, options, WriteOptions.SORT_KEY, "sort_key", BYTES);
@@ -46,18 +46,18 @@ final class InputColumns {
                         .orElse(functions.lit(0L)));
     }
 
-    /** Hash key, sort key, value (binary), time to live (long); only the first and the third can be null. */
+    /** Selects hash key, sort key, value (all binary) and TTL (long). Only the hash key and the value can be null. */
     Dataset<Row> of(Dataset<Row> data) {
         return data.select(hashKey.as("h"), sortKey.as("s"), value.as("v"), ttl.as("t"));
     }
 
-    /** A column that must be there. */
+    /** Resolves a required column. */
     private static Column require(
             Dataset<Row> data, Map<String, String> options, String option, String defaultName, List<DataType> types) {
         return column(data, option, options.getOrDefault(option, defaultName), types);
     }
 
-    /** A column that must be there only if the option names it. */
+    /** Resolves a column that is required only if the option names it. */
     private static Optional<Column> find(
             Dataset<Row> data, Map<String, String> options, String option, String defaultName, List<DataType> types) {
         String name = options.get(option);

@@ -10,21 +10,21 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Directories on the disk of this machine that are a task's own. */
+/** Creates and deletes a task's local scratch directory. */
 final class LocalDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(LocalDirectory.class);
     private static final String PREFIX = "sluice-spark-";
 
     private LocalDirectory() {}
 
-    /** A new directory in that one, which is created if need be; in the JVM's directory if it is empty. */
+    /** Creates a unique directory under {@code parent}, which is created if needed. Empty means the JVM's temporary directory. */
     static Path create(String parent) throws IOException {
         return parent.isEmpty()
                 ? Files.createTempDirectory(PREFIX)
                 : Files.createTempDirectory(Files.createDirectories(Path.of(parent)), PREFIX);
     }
 
-    /** Deletes a directory and what is in it. */
+    /** Deletes a directory recursively. Failures are only logged. */
     static void delete(Path directory) {
         try (Stream<Path> below = Files.walk(directory)) {
             List<Path> paths = below.sorted(Comparator.reverseOrder()).collect(Collectors.toList());

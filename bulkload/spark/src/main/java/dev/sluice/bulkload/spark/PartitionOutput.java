@@ -24,8 +24,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the files of one partition: each on the disk of this machine, and when it is complete to its place. So that disk
- * has one of them at a time. Owned by the task's thread.
+ * Writes the SST files of one partition. Each file is written locally and uploaded when complete, so the local disk holds one file at a
+ * time. Confined to the task's thread.
  */
 final class PartitionOutput implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 * 1024;
@@ -41,7 +41,7 @@ final class PartitionOutput implements AutoCloseable {
     private long rows;
     private long duplicates;
 
-    /** The listener is told of each file before anything of it is at its place. */
+    /** {@code beforeUpload} is called with each file's target path before its upload starts. */
     PartitionOutput(
             SetDirectory set,
             int partition,
@@ -56,7 +56,7 @@ final class PartitionOutput implements AutoCloseable {
         this.writer = new SstWriter(n -> localDirectory.resolve(name(n).value()), sst);
     }
 
-    /** Rows come in ascending order of their keys; of those with the same key the last one stays. */
+    /** Adds a row. Keys must be ascending; among rows with the same key the last one wins. */
     void add(byte[] nextKey, byte[] nextValue) throws IOException {
         if (key != null) {
             if (Arrays.equals(key, nextKey)) {

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
- * Reads a partition of a set: copies its files to the disk of this machine, compares each with what the manifest says, and
- * gives their rows out as if they were one file, the later one winning.
+ * Reads one partition of a set. Downloads its files to the local disk, verifies them against the manifest, and merges their rows, with
+ * later files taking precedence.
  */
 final class PartitionReader implements FlatMapFunction<Iterator<Tuple2<Integer, String>>, Row> {
     private final String location;

@@ -3,11 +3,11 @@ package dev.sluice.bulkload.spark;
 import org.apache.spark.unsafe.hash.Murmur3_x86_32;
 
 /**
- * Gives each partition of a set a Spark partition of its own.
+ * Maps each partition of a set to a distinct Spark partition.
  *
- * <p>Spark sends a row to the Spark partition that the hash of a column says. A column with the partition's index would put
- * several partitions of a set together and leave others empty; so the column has a number whose hash is the index. Should
- * another Spark hash in another way, then sets stay right, only the work is spread unevenly.
+ * <p>Spark assigns rows by the hash of a column. Hashing the partition index would cause collisions and leave Spark partitions empty, so
+ * the column holds a number that hashes to the index. If another Spark version hashes differently, the set is still correct and only the
+ * work is spread unevenly.
  */
 final class Routes {
     /** The seed of Spark's own partitioning. */
@@ -15,7 +15,7 @@ final class Routes {
 
     private Routes() {}
 
-    /** For each partition the number that is sent to the Spark partition of the same index. */
+    /** Returns, for each partition index, a number that Spark hashes to the Spark partition with that index. */
     static int[] of(int partitions) {
         int[] routes = new int[partitions];
         boolean[] isFound = new boolean[partitions];

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A column of a set that is read. */
+/** The columns available when reading a set. */
 enum SetColumn {
     HASH_KEY,
     SORT_KEY,
@@ -26,7 +26,7 @@ enum SetColumn {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Its content in that row. */
+    /** Extracts this column's value from a stored row. */
     @Nullable
     Object in(int partition, byte[] storedKey, byte[] storedValue) {
         return switch (this) {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a set of the files that tasks have written, by the rules of {@link SetSwitch}, and deletes those that are in no manifest.
- * Used by the driver. Closing it without a set deletes what the job has written.
+ * Commits a job's files as a set using {@link SetSwitch}, and deletes those that no manifest lists. Runs on the driver. Closing it without
+ * a commit deletes everything the job wrote.
  */
 final class SetCommit implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SetCommit.class);
@@ -35,7 +35,7 @@ final class SetCommit implements AutoCloseable {
     private final SetSwitch setSwitch;
     private boolean isPublished;
 
-    /** The prefix is that of all files that tasks of this job write. */
+    /** {@code jobPrefix} is the name prefix of every file that this job's tasks write. */
     SetCommit(
             SetDirectory set,
             String jobPrefix,
@@ -52,7 +52,7 @@ final class SetCommit implements AutoCloseable {
                 set.source().store(), set.source().location(), false, new Patience(new StopSignal()), nowWallMs);
     }
 
-    /** Replaces the older set, if there is one. A partition that nothing was written for has no rows. */
+    /** Publishes the set, replacing any existing one. Partitions missing from {@code written} are empty. */
     void publish(Map<Integer, WrittenPartition> written) throws IOException {
         List<Manifest> manifests = IntStream.range(0, options.partitions())
                 .mapToObj(partition -> manifest(written, partition))
@@ -75,7 +75,7 @@ final class SetCommit implements AutoCloseable {
         if (isPublished || setSwitch.mayBeDone()) {
             return;
         }
-        // Who interrupts a job wants it to end, and its files to go.
+        // Clear the interrupt temporarily, so that a canceled job still deletes its files.
         boolean isInterrupted = Thread.interrupted();
         deleteAllBut(List.of());
         if (isInterrupted) {
@@ -95,7 +95,7 @@ final class SetCommit implements AutoCloseable {
         return manifest;
     }
 
-    /** Deletes what the job wrote and those manifests do not name, and directories that are empty then. */
+    /** Deletes the job's files that the given manifests do not list, and any directories left empty. */
     private void deleteAllBut(List<Manifest> kept) {
         try {
             ParallelFiles.forEach(set.partitionsThere(), partition -> {

@@ -20,19 +20,18 @@ import org.apache.hadoop.fs.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a set in a file system of Hadoop. Safe for use by any thread.
+ * The directory of a set in a Hadoop file system. Thread-safe.
  *
- * <p>The file system of the machine is used without the checksum files that Hadoop puts beside every file: a set has files
- * of its own only.
+ * <p>The local file system is used in raw mode, so that Hadoop does not add its checksum files to the set.
  */
 final class SetDirectory implements AutoCloseable {
-    /** Set in a configuration that is for this path only: Hadoop would hand out a file system that somebody opened with another. */
+    /** Configuration flag that bypasses Hadoop's file system cache, which could return an instance opened with other settings. */
     static final String IS_OWN = "sluice.own.file.system";
 
     private final FileSystem files;
     private final Path directory;
     private final FileSetLocation names;
-    /** What is closed with it: null if the file system is shared. */
+    /** The file system to close with this object; null if it is shared. */
     private final @Nullable FileSystem own;
 
     private SetDirectory(FileSystem files, Path directory, FileSetLocation names, @Nullable FileSystem own) {
@@ -42,7 +41,7 @@ final class SetDirectory implements AutoCloseable {
         this.own = own;
     }
 
-    /** Throws {@link IllegalArgumentException} if the path cannot be that of a set. */
+    /** Opens the directory. Throws {@link IllegalArgumentException} if the path is not a valid set location. */
     static SetDirectory of(String path, Configuration conf) throws IOException {
         Path given = new Path(path);
         boolean isOwn = conf.getBoolean(IS_OWN, false);
@@ -67,12 +66,12 @@ final class SetDirectory implements AutoCloseable {
                 isOwn ? files : null);
     }
 
-    /** The last element of the path. */
+    /** Returns the app name, which is the last path element. */
     String app() {
         return names.app();
     }
 
-    /** The whole path, which leads here from any machine. */
+    /** Returns the fully qualified path, which executors can also resolve. */
     String location() {
         return directory.toString();
     }
@@ -85,17 +84,17 @@ final class SetDirectory implements AutoCloseable {
         return new Path(partition(partition), name);
     }
 
-    /** The same set as any other store has it. */
+    /** Returns a view of the set through the block store API. */
     FileSetSource source() {
         return new FileSetSource(new HadoopStore(files), names);
     }
 
-    /** True if there is a set, whole or not. */
+    /** Returns true if a set's description exists, even if the set is incomplete. */
     boolean isThere() throws IOException {
         return files.exists(new Path(directory, FileSetLocation.INFO_NAME));
     }
 
-    /** Throws {@link FileNotFoundException} if there is none. */
+    /** Reads the set's description. Throws {@link FileNotFoundException} if there is none. */
     BulkLoadInfo readInfo() throws IOException {
         try {
             return source().readInfo();
@@ -110,7 +109,7 @@ final class SetDirectory implements AutoCloseable {
         }
     }
 
-    /** Reads a manifest, and refuses it if it is of another build than the description. */
+    /** Reads a manifest, and rejects it if it belongs to a different build than the description. */
     Manifest readManifest(BulkLoadInfo info, int partition) throws IOException {
         try {
             return source().readManifest(info, partition);
@@ -119,7 +118,7 @@ final class SetDirectory implements AutoCloseable {
         }
     }
 
-    /** The partitions that have a directory, whether a set names them or not, in any order. */
+    /** Returns the indexes of all partition directories in no particular order, even those that are not part of the set. */
     List<Integer> partitionsThere() throws IOException {
         List<Integer> partitions = new ArrayList<>();
         for (FileStatus entry : list(directory)) {
@@ -131,7 +130,7 @@ final class SetDirectory implements AutoCloseable {
         return partitions;
     }
 
-    /** Names of the files in a partition's directory, none if it is not there. */
+    /** Returns the file names in a partition's directory, or an empty list if it does not exist. */
     List<String> names(int partition) throws IOException {
         List<String> found = new ArrayList<>();
         for (FileStatus entry : list(partition(partition))) {
@@ -148,14 +147,14 @@ final class SetDirectory implements AutoCloseable {
         return files.open(path);
     }
 
-    /** Deletes a file, if it is there, and fails if it may still be there. */
+    /** Deletes a file if it exists. Throws if the file may still exist afterwards. */
     void delete(Path path) throws IOException {
         if (!files.delete(path, false) && files.exists(path)) {
             throw new IOException(path + ": could not be deleted");
         }
     }
 
-    /** Deletes the directories of a partition, or of the whole set, that have become empty. */
+    /** Deletes a partition or set directory if it is empty. */
     void deleteIfEmpty(Path path) throws IOException {
         if (list(path).length == 0) {
             delete(path);
@@ -166,7 +165,7 @@ final class SetDirectory implements AutoCloseable {
         return directory;
     }
 
-    /** Ends the connections of a file system that nobody else has. */
+    /** Closes the file system unless it is shared. */
     @Override
     public void close() throws IOException {
         if (own != null) {

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a set: brings the rows of each partition together, sorted, lets a task for each partition write its files, and makes
- * the set visible when all have succeeded.
+ * The Spark job that writes a set. Shuffles and sorts the rows by partition, writes each partition in one task, and publishes the set once
+ * all tasks have succeeded.
  */
 final class SetJob {
     private static final Logger LOG = LoggerFactory.getLogger(SetJob.class);
@@ -62,7 +62,7 @@ final class SetJob {
             long nowWallMs,
             Dataset<Row> data) {
         StoredRows storedRows = new StoredRows(Routes.of(options.partitions()), nowWallMs);
-        // The value takes part so that of rows with the same key always the same one stays, whichever comes first.
+        // Sorting by value too makes the choice among duplicate keys independent of input order.
         Dataset<Row> sorted = data.mapPartitions(storedRows, Encoders.row(StoredRows.SCHEMA))
                 .repartition(options.partitions(), functions.col(StoredRows.ROUTE))
                 .sortWithinPartitions(StoredRows.ROUTE, StoredRows.KEY, StoredRows.VALUE);

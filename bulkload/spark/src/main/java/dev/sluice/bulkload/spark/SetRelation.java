@@ -26,7 +26,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.SerializableConfiguration;
 import scala.Tuple2;
 
-/** The rows of a set, as the set is when a query begins. Each partition that has files is read by a task of its own. */
+/** A Spark relation over a set as of the start of each query. Each non-empty partition is read by its own task. */
 final class SetRelation extends BaseRelation implements PrunedScan {
     private static final StructType SCHEMA = new StructType()
             .add(SetColumn.HASH_KEY.columnName(), DataTypes.BinaryType, false)
@@ -72,7 +72,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
                 .rdd();
     }
 
-    /** Two relations of the same set are the same. */
+    /** Relations are equal if they refer to the same set. */
     @Override
     public boolean equals(Object other) {
         return other instanceof SetRelation relation && relation.location.equals(location);
@@ -88,7 +88,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
         return "sluice " + location;
     }
 
-    /** Some descriptions do not name their manifests: these may be of two sets if one replaced the other meanwhile. */
+    /** Detects a concurrent replacement. A description without manifest digests could be paired with another set's manifests. */
     private static void requireStillDescribedBy(BulkLoadInfo info, SetDirectory set) throws IOException {
         BulkLoadInfo now;
         try {

@@ -21,15 +21,14 @@ import scala.Tuple2;
 import scala.collection.Iterator;
 
 /**
- * The data source {@code sluice}. Its path is the directory of a set, {@code root/cluster/app}.
+ * The Spark data source {@code sluice}. Its path is the directory of a set, {@code root/cluster/app}.
  *
- * <p>Saving writes a whole set. The modes are Spark's: by default a set that exists is an error; {@code overwrite} replaces
- * it, and it stays whole and visible until all files of the new one are in their place; {@code ignore} leaves it. {@code
- * append} is refused, since a set is never changed. Of rows with the same key one stays, always the same one, but which is
- * not for users to rely on.
+ * <p>Saving writes a complete set and follows Spark's save modes. By default an existing set is an error. {@code overwrite} replaces it,
+ * and the old set stays intact and visible until all new files are written. {@code ignore} keeps it. {@code append} is rejected, because
+ * sets are immutable. Among rows with the same key one is kept; the choice is deterministic but unspecified.
  *
- * <p>Loading gives the columns {@code hash_key}, {@code sort_key}, {@code value} (binary), {@code expires_at} (timestamp,
- * null for never) and {@code partition} (int). Rows that are expired are among them.
+ * <p>Loading returns the columns {@code hash_key}, {@code sort_key}, {@code value} (binary), {@code expires_at} (timestamp, null for never)
+ * and {@code partition} (int). Expired rows are included.
  */
 public final class SluiceSource implements DataSourceRegister, RelationProvider, CreatableRelationProvider {
     private static final Logger LOG = LoggerFactory.getLogger(SluiceSource.class);
@@ -44,7 +43,7 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
         Map<String, String> options = javaMap(parameters);
         Configuration conf = configuration(context.sparkContext(), options);
         try (SetDirectory set = SetDirectory.of(WriteOptions.path(options), conf)) {
-            // Nobody should have to wait for the first query to hear that there is none.
+            // Fail now if the set is missing, rather than at the first query.
             set.readInfo();
             return new SetRelation(context, set.location(), conf, WriteOptions.tempDir(options));
         } catch (IOException e) {
@@ -85,7 +84,7 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
                 set.location() + ": the set exists; mode(\"overwrite\") replaces it, mode(\"ignore\") leaves it");
     }
 
-    /** Spark hands options over with names in lower case. Those of a file system go to Hadoop. */
+    /** Copies the {@code fs.} options, whose names Spark passes in lower case, into the Hadoop configuration. */
     private static Configuration configuration(SparkContext context, Map<String, String> options) {
         Configuration conf = new Configuration(context.hadoopConfiguration());
         options.forEach((name, value) -> {

@@ -13,7 +13,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
 
-/** Turns rows of the input into what is stored, and says on which way they go. Refuses rows that cannot be stored. */
+/** Encodes input rows as stored keys and values and adds their shuffle route. Rejects rows that cannot be stored. */
 final class StoredRows implements MapPartitionsFunction<Row, Row> {
     static final String ROUTE = "route";
     static final String KEY = "key";
@@ -23,7 +23,7 @@ final class StoredRows implements MapPartitionsFunction<Row, Row> {
     static final int KEY_AT = 1;
     static final int VALUE_AT = 2;
 
-    /** What comes out, in this order. */
+    /** The output schema. */
     static final StructType SCHEMA = new StructType()
             .add(ROUTE, DataTypes.IntegerType, false)
             .add(KEY, DataTypes.BinaryType, false)
@@ -34,7 +34,7 @@ final class StoredRows implements MapPartitionsFunction<Row, Row> {
     private final int[] routes;
     private final int expiryNow;
 
-    /** One route for each partition; times to live begin at that time, so that a task that is repeated does the same. */
+    /** Takes one route per partition. TTLs start at {@code nowWallMs}, so that a retried task produces the same output. */
     StoredRows(int[] routes, long nowWallMs) {
         this.routes = routes;
         this.expiryNow = StoredValue.expiryNow(nowWallMs);
@@ -92,7 +92,7 @@ final class StoredRows implements MapPartitionsFunction<Row, Row> {
         return "";
     }
 
-    /** The bytes as a message shows them: readable characters, hex, cut short if they are many. */
+    /** Formats bytes for an error message as printable characters and hex, truncated if long. */
     static String shown(byte @Nullable [] bytes) {
         if (bytes == null) {
             return "null";

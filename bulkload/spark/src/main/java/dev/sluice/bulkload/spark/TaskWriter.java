@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a task does with rows that are sorted by route, key and value: it writes them as files of their partitions, usually of
- * one, and says which. The names of the files are the attempt's own, so that attempts of a task never touch each other's; one
- * that fails, or is no longer wanted, takes its files back as far as it can.
+ * The Spark task that writes rows, sorted by route, key and value, as SST files and returns their manifests. A task usually handles one
+ * partition. File names include the attempt id, so attempts never conflict. A failed or killed attempt deletes its files on a best-effort
+ * basis.
  */
 final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
     private static final Logger LOG = LoggerFactory.getLogger(TaskWriter.class);

@@ -18,20 +18,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a set is written, apart from the columns. Names of options are the same in any case.
+ * The options for writing a set, other than the column mapping. Option names are case-insensitive.
  *
- * @param partitions of the app that the set is for
- * @param app name in the set's description
- * @param appId the one app that may load it, 0 for any
- * @param fileBytes size at which a file ends and the next begins
- * @param compression of the files
- * @param tempDir where a task keeps the file that it is writing; empty: the JVM's directory
- * @param signKey file with the private key that signs the set, on the driver's machine; empty: it is not signed
+ * @param partitions the partition count of the target app
+ * @param app the app name in the set's description
+ * @param appId the only app that may load the set; 0 for any
+ * @param fileBytes the size at which a new SST file is started
+ * @param compression the SST compression
+ * @param tempDir a task's local scratch directory; empty for the JVM's temporary directory
+ * @param signKey the path of the private signing key on the driver; empty for an unsigned set
  */
 record WriteOptions(
         int partitions, String app, int appId, long fileBytes, Compression compression, String tempDir, String signKey)
         implements Serializable {
-    /** Options that begin with it are Hadoop's. */
+    /** Options with this prefix are passed to Hadoop. */
     static final String HADOOP_PREFIX = "fs.";
 
     static final String PATH = "path";
@@ -50,7 +50,7 @@ record WriteOptions(
     private static final List<String> KNOWN = List.of(
             PATH, PARTITIONS, HASH_KEY, SORT_KEY, VALUE, TTL, APP, APP_ID, FILE_SIZE, COMPRESSION, TEMP_DIR, SIGN_KEY);
 
-    /** The options of a map that does not mind the case of names. Throws {@link IllegalArgumentException}. */
+    /** Parses a case-insensitive option map. Throws {@link IllegalArgumentException} for an invalid option. */
     static WriteOptions parse(Map<String, String> options, String defaultApp) {
         requireKnown(options);
         return new WriteOptions(
@@ -76,12 +76,12 @@ record WriteOptions(
         return options.getOrDefault(TEMP_DIR, "");
     }
 
-    /** Reads the key that signs the set, on the driver; its content is neither kept here nor in a message. */
+    /** Reads the signing key on the driver. The key is never stored in this object or included in a message. */
     Optional<PrivateKey> readSigningKey() {
         if (signKey.isEmpty()) {
             return Optional.empty();
         }
-        // What names no file can be the key itself, in whatever form, so it is repeated only if there is such a file.
+        // The user may have passed the key itself, so the value is echoed only if it names an existing file.
         File file = new File(signKey);
         if (!file.exists()) {
             throw new IllegalArgumentException("option " + SIGN_KEY
@@ -107,7 +107,7 @@ record WriteOptions(
         for (Map.Entry<String, String> option : options.entrySet()) {
             if (!known.contains(option.getKey())
                     && !option.getKey().toLowerCase(Locale.ROOT).startsWith(HADOOP_PREFIX)) {
-                // Without its value, which can be a key whose option is misspelt.
+                // Omit the value, which may be a secret passed under a misspelled option name.
                 throw new IllegalArgumentException("option " + option.getKey() + ": no such option, there are "
                         + String.join(", ", KNOWN) + ", and fs.… of Hadoop");
             }

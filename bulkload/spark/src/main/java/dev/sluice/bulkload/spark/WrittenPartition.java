@@ -6,9 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 
-/**
- * What a task that succeeded tells the driver of a partition. It travels as a row, which every serializer of Spark knows.
- */
+/** A successful task's result for one partition. Sent to the driver as a row, which every Spark serializer supports. */
 record WrittenPartition(int partition, Manifest manifest, long rows, long duplicates) {
     Row toRow() {
         return RowFactory.create(partition, new String(manifest.toJson(), StandardCharsets.UTF_8), rows, duplicates);

@@ -1,9 +1,8 @@
 /**
- * File sets as a data source of Spark, by the name {@code sluice}: a job writes the rows of a DataFrame as a set that can be
- * loaded, or reads the rows of a set.
+ * The Spark data source {@code sluice}, which writes a DataFrame as a loadable file set or reads the rows of a set. Start with {@link
+ * dev.sluice.bulkload.spark.SluiceSource}.
  *
- * <p>What goes into a set and when it becomes visible is the same as with a set that is built on one machine. Nothing here
- * talks to a cluster of ours.
+ * <p>Sets have the same content and commit protocol as those built on one machine. This package never contacts a Sluice cluster.
  */
 @NullMarked
 package dev.sluice.bulkload.spark;
