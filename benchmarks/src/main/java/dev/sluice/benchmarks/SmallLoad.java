@@ -38,8 +38,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * What a load costs that moves next to nothing: three replicas of every partition, from the start request to the query that
- * says SUCCEED, and until nothing of it is left on any replica. Beside it, in turns, the same rows through the client.
+ * Measures the fixed overhead of a small load with three replicas: the time from the start request to SUCCEED, and to the end of cleanup.
+ * Each round also writes the same rows through the client for comparison.
  */
 @Command(
         name = "small-load",
@@ -124,7 +124,7 @@ final class SmallLoad implements Callable<Integer> {
                 micros.getMaxValue() / 1000.0);
     }
 
-    /** Microseconds from the start request to SUCCEED, and to the end. */
+    /** Returns the microseconds from the start request to SUCCEED, and to the end of cleanup. */
     private long[] timeLoad(AdminClient admin, Path directory, String app) throws Exception {
         int appId = admin.createApp(app, partitions, REPLICAS, Map.of(), false);
         admin.awaitHealthy(app, TIMEOUT_MS);
@@ -179,7 +179,7 @@ final class SmallLoad implements Callable<Integer> {
         return TimeUnit.NANOSECONDS.toMicros(toNanos - fromNanos);
     }
 
-    /** Rows of 100 bytes, each with a hash key of its own. */
+    /** Rows of about 100 bytes, each with a distinct hash key. */
     private static final class NumberedRows implements RowSource {
         private final int count;
         private int row;

@@ -1,4 +1,4 @@
-/** Side-by-side measurements: what is compared runs in one run, in turns, and medians are printed with their spread. */
+/** Benchmarks that alternate the variants in one run and print medians. Start with {@link dev.sluice.benchmarks.Benchmarks}. */
 @NullMarked
 package dev.sluice.benchmarks;
 

@@ -187,7 +187,7 @@ public final class BuildBenchmark implements Callable<Integer> {
         Files.writeString(json, JsonText.indented(all) + "\n");
     }
 
-    /** The launcher passes what it gives to {@code fileset}. */
+    /** Returns the JVM options that the launcher uses for {@code fileset}, which it passes in an environment variable. */
     private List<String> filesetHeap() {
         String options = System.getenv(HEAP_VARIABLE);
         if (options == null && sides.contains(Side.FILESET)) {

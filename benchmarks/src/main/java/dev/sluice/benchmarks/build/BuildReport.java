@@ -10,13 +10,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
-/** The tables of a run, and what it was to reach. */
+/** Formats the result tables of the build benchmark and evaluates its targets. */
 final class BuildReport {
     private static final double PEAK_RATIO_MAX = 1.1;
 
     private BuildReport() {}
 
-    /** How fast, and at which cost. */
+    /** Returns the table of throughput and resource use. */
     static TextTable builds(List<SideResult> results) {
         TextTable table = TextTable.columns(
                 "builds",
@@ -77,7 +77,7 @@ final class BuildReport {
                         result.summary(run -> run.process().othersProcessors()).median()));
     }
 
-    /** Peak memory against the size of the input. */
+    /** Returns the table of peak memory by input size. */
     static TextTable memory(List<SideResult> results, int times) {
         TextTable table = TextTable.columns(
                 "memory", "side", "peak MiB", "with " + times + " × the rows", "ratio", "seconds", "rows/s", "CPU s");
@@ -97,7 +97,7 @@ final class BuildReport {
         return table;
     }
 
-    /** What was to be reached. */
+    /** Evaluates the target that peak memory does not grow with the input. */
     static List<Target> targets(List<SideResult> results, int times) {
         List<Target> targets = new ArrayList<>();
         for (SideResult result : results) {
@@ -114,7 +114,7 @@ final class BuildReport {
         return targets;
     }
 
-    /** How large the files of each side are: those of the plain cost are not compressed, and no SST files. */
+    /** Describes each variant's output size. The baseline writes uncompressed files that are not SST files. */
     static String written(List<SideResult> results) {
         List<String> parts = new ArrayList<>();
         for (SideResult result : results) {

@@ -13,9 +13,8 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 
 /**
- * A CSV file with a header and the columns {@code hash_key}, {@code sort_key}, {@code value}, without quotes. No key stands
- * twice, keys come in no order, up to {@value #ROWS_PER_HASH_KEY} rows have the same hash key, and values hardly compress.
- * The same arguments give the same file.
+ * A generated CSV file with a header and the unquoted columns {@code hash_key}, {@code sort_key}, {@code value}. Keys are unique and
+ * unordered, up to {@value #ROWS_PER_HASH_KEY} rows share a hash key, and values are nearly incompressible. The content is deterministic.
  */
 record CsvInput(Path file, long rows, long bytes) {
     static final String HEADER = "hash_key,sort_key,value\n";
@@ -27,7 +26,7 @@ record CsvInput(Path file, long rows, long bytes) {
     private static final int LETTER_BITS = 6;
     private static final int LETTERS_PER_DRAW = Long.SIZE / LETTER_BITS;
 
-    /** Writes the file, and waits until it is on the disk. */
+    /** Writes and fsyncs the file. */
     static CsvInput write(Path file, long rows, int valueBytes, StopSignal stop) throws IOException, StoppedException {
         long hashKeys = (rows + ROWS_PER_HASH_KEY - 1) / ROWS_PER_HASH_KEY;
         byte[] value = new byte[valueBytes + 1];
@@ -56,7 +55,7 @@ record CsvInput(Path file, long rows, long bytes) {
         }
     }
 
-    /** Gives another number for each number, in no order: every step can be undone. */
+    /** A bijective hash: every step is invertible, so distinct inputs give distinct outputs. */
     private static long scattered(long number) {
         long mixed = (number ^ (number >>> 30)) * 0xBF58476D1CE4E5B9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;

@@ -17,21 +17,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * The least that one has to do to a {@link CsvInput} so that a file set could be made of it, with everything in memory: read
- * the file at once, split it, sort each partition's rows by key, write one file for each with an fsync, two at a time. There
- * are no blocks, checksums or compression, and of equal keys both stay.
+ * The baseline for file set builds. Reads a {@link CsvInput} into memory, partitions and sorts it, and writes and fsyncs one file per
+ * partition on two threads. It has no blocks, checksums, compression or deduplication.
  *
- * <p>Arguments: input, directory for the files, number of partitions, file for the number of rows.
+ * <p>Arguments: input file, output directory, partition count, report file.
  */
 final class PlainBuild {
-    /** As {@code fileset build} has. */
+    /** The default thread count of {@code fileset build}. */
     private static final int THREADS = 2;
 
     private static final int BUFFER_BYTES = 1 << 20;
 
     private PlainBuild() {}
 
-    /** A row whose value still lies in the input. */
+    /** A row whose value is a slice of the input buffer. */
     private static final class Row {
         final byte[] key;
         final int valueOffset;

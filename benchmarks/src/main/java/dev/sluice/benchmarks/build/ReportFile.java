@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/** What a process of a side says of itself when it is done. */
+/** The properties file in which a benchmarked child process reports its results. */
 final class ReportFile {
     private ReportFile() {}
 
@@ -25,7 +25,7 @@ final class ReportFile {
         return report;
     }
 
-    /** A number of the report; it must be there. */
+    /** Returns a required numeric property. */
     static long number(Properties report, String name) throws IOException {
         String value = report.getProperty(name);
         if (value == null) {

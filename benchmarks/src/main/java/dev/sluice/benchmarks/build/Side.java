@@ -6,7 +6,7 @@ import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** A way to make files out of rows. */
+/** The build implementations that are compared. */
 enum Side {
     PLAIN("plain cost"),
     FILESET("fileset build"),
@@ -18,17 +18,17 @@ enum Side {
         this.title = title;
     }
 
-    /** As people read it. */
+    /** Returns the display name. */
     String title() {
         return title;
     }
 
-    /** As it stands on the command line and in JSON. */
+    /** Returns the name used on the command line and in JSON. */
     String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Reads the word of a side. */
+    /** Parses a command-line name. */
     static final class Converter implements ITypeConverter<Side> {
         @Override
         public Side convert(String word) {

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What one side came to, round by round, and with the larger input. */
+/** The results of one build variant: all rounds, and the run with the larger input. */
 final class SideResult {
     private static final double BYTES_PER_MIB = 1 << 20;
 
@@ -51,7 +51,7 @@ final class SideResult {
         return Summary.of(rounds.stream().map(figure::applyAsDouble).toList());
     }
 
-    /** Of each round, in times of that of the other side in the same round. */
+    /** Summarizes the per-round ratio of this variant's time to the other variant's process time. */
     Summary ratio(SideResult other, ToDoubleFunction<SideRun> seconds) {
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < rounds.size(); i++) {
@@ -65,7 +65,7 @@ final class SideResult {
         return summary(run -> mib(run.process().residentBytesMax()));
     }
 
-    /** Peak memory with the larger input, in times of the median of the rounds. */
+    /** Returns the peak memory with the larger input, divided by the median peak of the rounds. */
     double peakRatio() {
         return mib(Objects.requireNonNull(larger).process().residentBytesMax())
                 / peakMib().median();

@@ -6,21 +6,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one side came to once.
+ * The measurements of one run of a build variant.
  *
- * @param process from the start of its process to its end
- * @param job what the process measured of the work alone; null if it did not
- * @param rows that it wrote
- * @param writtenBytes of the files with rows
+ * @param process covers the whole life of the process
+ * @param job the process's own measurement of the job; null if it reports none
+ * @param rows the number of rows written
+ * @param writtenBytes the total size of the data files
  */
 record SideRun(
         CsvInput input, MeasuredProcess process, @Nullable Job job, long rows, long writtenBytes) {
     private static final double BYTES_PER_MB = 1e6;
 
     /**
-     * The work without starting what it needs.
+     * The cost of the job without startup.
      *
-     * @param cpuSeconds of the whole process meanwhile
+     * @param cpuSeconds CPU time of the whole process during the job
      */
     record Job(double seconds, double cpuSeconds) {}
 

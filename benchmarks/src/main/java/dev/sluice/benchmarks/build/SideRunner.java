@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a side in a process of its own, counts what it wrote, and deletes that again. */
+/** Runs a build variant in a child process, measures its output, and deletes the output. */
 final class SideRunner {
-    /** All is in the heap; it may take what the machine has. */
+    /** The baseline keeps all data on the heap, so it may use most of the machine's memory. */
     private static final List<String> PLAIN_HEAP = List.of("-XX:+UseParallelGC", "-XX:MaxRAMPercentage=80");
 
     private static final FileSetLocation LOCATION = new FileSetLocation("", "benchmark", "rows");
@@ -32,7 +32,7 @@ final class SideRunner {
     private final int partitions;
     private final StopSignal stop;
 
-    /** @param filesetHeap options that the launcher gives to Java for {@code fileset} */
+    /** @param filesetHeap the JVM options that the launcher uses for {@code fileset} */
     SideRunner(Path directory, List<String> filesetHeap, SparkProcess spark, int partitions, StopSignal stop) {
         this.directory = directory;
         this.filesetHeap = List.copyOf(filesetHeap);
@@ -107,7 +107,7 @@ final class SideRunner {
                 ReportFile.number(report, "job_nanos") / 1e9, ReportFile.number(report, "job_cpu_nanos") / 1e9);
     }
 
-    /** Of a set: what its manifests say. */
+    /** Takes the row and byte counts from the set's manifests. */
     private static SideRun built(CsvInput input, MeasuredProcess process, SideRun.@Nullable Job job, Path root)
             throws IOException {
         long rows = 0;

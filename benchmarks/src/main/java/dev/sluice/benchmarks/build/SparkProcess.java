@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How a process with Spark is started: with the class path and the options of Java that the module of the sink leaves in its
- * {@code target}, since Spark is not on the class path of this one.
+ * Builds the command line of the Spark process. Spark is not on this module's class path, so the class path and JVM options are read from
+ * files in the Spark module's {@code target} directory.
  */
 final class SparkProcess {
-    /** As much as {@code spark-submit} gives to a driver if nothing is said. */
+    /** The default driver heap of {@code spark-submit}. */
     static final String HEAP = "-Xmx1g";
 
     private static final String MODULE = "bulkload/spark";
@@ -23,12 +23,12 @@ final class SparkProcess {
 
     private final Path target;
 
-    /** @param home the checkout */
+    /** @param home the root of the source checkout */
     SparkProcess(Path home) {
         this.target = home.resolve(MODULE).resolve("target").toAbsolutePath().normalize();
     }
 
-    /** What is missing, and how it is made; empty if all is there. */
+    /** Returns a message naming the missing build outputs and how to create them; empty if none are missing. */
     List<String> missing() {
         List<String> missing = Stream.of(
                         CLASS_PATH, OPTIONS, "classes", "test-classes/" + MAIN.replace('.', '/') + ".class")
@@ -42,7 +42,7 @@ final class SparkProcess {
                         + " -am -DskipTests process-test-classes");
     }
 
-    /** Arguments of Java, up to the main class. */
+    /** Returns the JVM arguments up to and including the main class. */
     List<String> arguments() throws IOException {
         List<String> arguments = new ArrayList<>();
         arguments.add(HEAP);

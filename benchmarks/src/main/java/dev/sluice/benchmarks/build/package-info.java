@@ -1,4 +1,4 @@
-/** Building file sets out of CSV, each way in a process of its own, beside sorting and writing the same rows plainly. */
+/** Compares file set builds with a plain sort-and-write baseline. Start with {@link dev.sluice.benchmarks.build.BuildBenchmark}. */
 @NullMarked
 package dev.sluice.benchmarks.build;
 

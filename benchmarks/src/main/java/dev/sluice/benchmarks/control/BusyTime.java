@@ -3,7 +3,7 @@ package dev.sluice.benchmarks.control;
 import dev.sluice.common.time.EventLoop;
 import java.util.concurrent.Executor;
 
-/** An event loop that knows how long its tasks have run, apart from all else that runs in virtual time. */
+/** An event loop decorator that measures the real time spent in its own tasks, excluding the rest of the simulation. */
 final class BusyTime implements EventLoop, Executor {
     private final EventLoop time;
     private long nanos;
@@ -12,7 +12,7 @@ final class BusyTime implements EventLoop, Executor {
         this.time = time;
     }
 
-    /** Nanoseconds that its tasks took. */
+    /** Returns the total run time of this loop's tasks. */
     long nanos() {
         return nanos;
     }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What a load costs the leader of a large cluster. */
+/** Measures the meta leader's cost of running a load on a large simulated cluster. */
 @Command(
         name = "control-plane",
         description = {

@@ -5,7 +5,7 @@ import dev.sluice.meta.journal.JournalAround;
 import dev.sluice.meta.journal.ProposeOutcome;
 import java.util.concurrent.CompletableFuture;
 
-/** A journal that counts what is proposed. */
+/** A journal decorator that counts proposed entries and their bytes. */
 final class CountedJournal extends JournalAround {
     private long entries;
     private long bytes;

@@ -11,9 +11,9 @@ import org.apache.thrift.TException;
 import org.apache.thrift.TSerializer;
 import org.apache.thrift.protocol.TBinaryProtocol;
 
-/** A client that counts the bytes of what goes through its streams, as they would be on the wire. */
+/** An RPC client decorator that counts stream frames and their serialized size. */
 record CountedStreams(RpcClient client, Traffic traffic) implements RpcClient {
-    /** Of all streams. */
+    /** Totals over all streams. */
     static final class Traffic {
         private final TSerializer serializer;
         private long bytesUp;

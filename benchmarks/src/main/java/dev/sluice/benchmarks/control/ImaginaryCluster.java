@@ -41,7 +41,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
 
-/** A meta server that leads alone, and as many nodes as wanted, in one thread and in virtual time. */
+/** A real single-member meta group with any number of simulated nodes, run on one thread in virtual time. */
 final class ImaginaryCluster implements StateListener {
     static final HostPort META = new HostPort("10.0.0.1", 34601);
 
@@ -69,9 +69,9 @@ final class ImaginaryCluster implements StateListener {
     private long records;
 
     /**
-     * What the leader has done so far.
+     * The leader's cumulative work counters.
      *
-     * @param busyNanos that its tasks took
+     * @param busyNanos real time spent in the leader's tasks
      * @param atMs virtual time
      */
     record Work(
@@ -96,7 +96,7 @@ final class ImaginaryCluster implements StateListener {
         }
     }
 
-    /** Begins with one app whose partitions are all healthy. */
+    /** Creates the cluster with one app, and waits until all its partitions are healthy. */
     ImaginaryCluster(int nodeCount, int partitions, int filesPerPartition) throws IOException {
         network = new SimulatedNetwork(
                 time,
@@ -167,7 +167,7 @@ final class ImaginaryCluster implements StateListener {
                                 partition -> partition.configuration().members().size() == REPLICAS);
     }
 
-    /** Runs a load until the leader says that it succeeded and nothing of it is left. */
+    /** Runs a load through the end of its cleanup. Calls {@code halfWay} once the load is published. */
     void load(Runnable halfWay) {
         ask(
                 AdminRpcs.START_BULK_LOAD,
@@ -211,7 +211,7 @@ final class ImaginaryCluster implements StateListener {
                 time.nowMs());
     }
 
-    /** Lets virtual time go on. */
+    /** Advances virtual time. */
     void idle(long ms) {
         time.advance(ms);
     }

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The members of one partition, who do in their time what the leader wants, and say so through their primary. */
+/** Simulates the replicas of one partition. They follow directives after fixed delays and report through their primary. */
 final class ImaginaryGroup {
-    /** A download, and how often it says how far it is. */
+    /** The number of progress reports per download. */
     private static final int PROGRESS_REPORTS = 4;
 
     private static final long PROGRESS_MS = 500;
@@ -39,7 +39,7 @@ final class ImaginaryGroup {
         this.cluster = cluster;
     }
 
-    /** The primary hears what is wanted. */
+    /** Handles a directive delivered to the primary. */
     void onDirective(PartitionDirective directive) {
         told = directive;
         load = directive.isSetLoad() ? directive.getLoad() : null;
@@ -94,7 +94,7 @@ final class ImaginaryGroup {
         cluster.node(primary()).report(told);
     }
 
-    /** What the primary adds to its report. */
+    /** Adds the group's load state to the primary's report. */
     void describe(ReplicaReport report) {
         LoadDirective wanted = load;
         report.setPublishedLoadId(published);

@@ -28,7 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** A replica server as the leader sees it: a real node stream before replicas that hold nothing. */
+/** A simulated replica server: a real node stream backed by replicas that store no data. */
 final class ImaginaryNode implements NodeStream.Node {
     private static final int SLOTS = 5;
     private static final long DISK_BYTES = 1L << 50;
@@ -92,12 +92,12 @@ final class ImaginaryNode implements NodeStream.Node {
 
     @Override
     public void onEpochs(EpochOrder order) {
-        // It has no rows.
+        // There are no rows to snapshot.
     }
 
     @Override
     public void onListed(Set<Gpid> named) {
-        // Nothing is on the disk that was not named.
+        // There are no stray replicas on disk.
     }
 
     @Override
@@ -105,7 +105,7 @@ final class ImaginaryNode implements NodeStream.Node {
         return List.of(new DiskReport("one", "/", DISK_BYTES, DISK_BYTES, told.size()));
     }
 
-    /** Says how a replica is. */
+    /** Sends a replica's current state to the leader. */
     void report(PartitionDirective directive) {
         stream.onReport(reportOf(told.getOrDefault(Wire.gpid(directive.getGpid()), directive)));
     }

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A store with one file set, whose files nobody reads: only what the leader asks for is there. */
+/** A fake block store with one file set. It serves only the metadata that the leader reads, and no SST content. */
 final class ImaginaryStore implements BlockStore {
     private static final long FILE_BYTES = 64 << 20;
 
@@ -22,7 +22,7 @@ final class ImaginaryStore implements BlockStore {
     private final byte[] info;
     private final byte[] manifest;
 
-    /** @param filesPerPartition each of 64 MiB by its manifest */
+    /** @param filesPerPartition the number of 64 MiB files that each manifest lists */
     ImaginaryStore(FileSetLocation location, int appId, int partitions, int filesPerPartition) {
         this.location = location;
         this.info = new BulkLoadInfo(appId, location.app(), partitions).toJson();
@@ -85,6 +85,6 @@ final class ImaginaryStore implements BlockStore {
 
     @Override
     public void close() {
-        // Holds nothing.
+        // No resources to release.
     }
 }

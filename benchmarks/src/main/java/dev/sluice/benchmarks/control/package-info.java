@@ -1,6 +1,6 @@
 /**
- * What a load costs the leader of a meta group: the real meta server and real node streams in virtual time, with groups of
- * replicas that only say what replicas would say.
+ * Measures a load's cost on the meta leader, using the real meta server and node streams with simulated replicas in virtual time. Start
+ * with {@link dev.sluice.benchmarks.control.ControlPlaneBenchmark}.
  */
 @NullMarked
 package dev.sluice.benchmarks.control;

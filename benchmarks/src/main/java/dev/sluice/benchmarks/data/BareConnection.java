@@ -8,7 +8,7 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/** The client's end of a bare socket, and the requests that wait for it or for their replies. Lives on the network thread. */
+/** The client side of a raw socket, with its unsent and unanswered requests. Confined to the network thread. */
 final class BareConnection {
     private static final int BUFFER_BYTES = 64 << 10;
 
@@ -24,7 +24,7 @@ final class BareConnection {
     /**
      * A request.
      *
-     * @param bytes length, with the head
+     * @param bytes the length including the header
      */
     record Request(int bytes, int replyBytes, Contestant.Done done) {}
 
@@ -33,7 +33,7 @@ final class BareConnection {
         this.key = key;
     }
 
-    /** Registers a connected channel for reading; its key has the connection with it. */
+    /** Registers a connected channel for reading, and attaches the connection to its selection key. */
     static BareConnection of(SocketChannel channel, Selector selector) throws IOException {
         channel.configureBlocking(false);
         SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
@@ -46,7 +46,7 @@ final class BareConnection {
         waiting.add(request);
     }
 
-    /** Reads what is there, and tells whose reply has come whole: replies come in the order of the requests. */
+    /** Reads the available bytes and completes each request whose reply has fully arrived. Replies come in request order. */
     void receive() throws IOException {
         in.clear();
         int read = channel.read(in);
@@ -61,7 +61,7 @@ final class BareConnection {
         }
     }
 
-    /** Sends what the socket takes, and asks to hear when it takes more if that was not all. */
+    /** Writes as much as the socket accepts, and registers write interest if data remains. */
     void send() throws IOException {
         do {
             fill();
@@ -79,7 +79,7 @@ final class BareConnection {
         return out.position() > 0 || requestBytesLeft > 0 || !waiting.isEmpty();
     }
 
-    /** Fails all that waits. */
+    /** Fails all pending requests. */
     void fail() {
         for (Request request : sent) {
             request.done().done(false);

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
 /**
- * The other end of a bare socket: for each request it sends as many bytes as the request asks for, and looks at nothing
- * else. A request begins with its own length and that of the reply, an int each; a reply is zeros.
+ * The server side of a raw socket. It answers each request with the requested number of zero bytes and ignores the payload. A request
+ * starts with two ints: its own length and the reply length.
  */
 final class BareServer {
     static final int HEAD_BYTES = 2 * Integer.BYTES;
@@ -19,7 +19,7 @@ final class BareServer {
     private int requestBytesLeft;
     private int replyBytesAsked;
 
-    /** @param channel one that blocks */
+    /** @param channel must be in blocking mode */
     BareServer(SocketChannel channel) {
         this.channel = channel;
     }
@@ -36,7 +36,7 @@ final class BareServer {
         }
     }
 
-    /** Takes what is there of requests; the bytes of the replies to those that end in it. */
+    /** Consumes the buffered input, and returns the total reply size of the requests that it completes. */
     private long takeRequests() {
         long owed = 0;
         while (true) {

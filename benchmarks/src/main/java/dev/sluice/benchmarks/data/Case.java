@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** One workload over one distribution and value size, and what the contestants came to in it. */
+/** One combination of workload, key distribution and value size, with the results of each variant. */
 final class Case {
     private static final double NANOS_PER_MICRO = 1000;
 
@@ -26,7 +26,7 @@ final class Case {
         }
     }
 
-    /** Who is measured. */
+    /** The variants being compared. */
     enum Side {
         ENGINE("engine, one thread"),
         SOCKETS("sockets alone"),
@@ -43,7 +43,7 @@ final class Case {
         }
     }
 
-    /** What one side came to, round by round. */
+    /** The per-round results of one variant. */
     static final class Figures {
         private final List<Double> peaks = new ArrayList<>();
         private final List<Double> cpuMicros = new ArrayList<>();
@@ -112,7 +112,7 @@ final class Case {
         return found;
     }
 
-    /** Peak of the client as a part of that of the engine. */
+    /** Returns the client's peak throughput as a fraction of the engine's. */
     double ratio() {
         return of(Side.CLIENT).peak().median() / of(Side.ENGINE).peak().median();
     }

@@ -5,7 +5,7 @@ import dev.sluice.client.Table;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** The client against a cluster, with many requests on the way over each connection. */
+/** Runs operations through the client against a cluster, with many requests in flight per connection. */
 final class ClientContestant implements Contestant {
     private final Table table;
     private final int inFlightMax;
@@ -48,7 +48,7 @@ final class ClientContestant implements Contestant {
                 done);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the end is told to whoever counts
+    @SuppressWarnings("FutureReturnValueIgnored") // completion is reported to done
     private static <T> void tell(CompletableFuture<T> future, Predicate<T> isRight, Done done) {
         future.whenComplete((result, failure) -> done.done(failure == null && isRight.test(result)));
     }

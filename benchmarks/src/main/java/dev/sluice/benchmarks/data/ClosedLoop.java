@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * As many operations as possible: a fixed number is on the way, and the end of one begins the next, on the thread that says
- * so. One that fails is followed by none: the run has failed then, and whoever fails at once would be asked for ever. Gives the highest rate, and says nothing about latency.
+ * A closed-loop load generator that measures peak throughput, not latency. It keeps a fixed number of operations in flight, and each
+ * completion starts the next one on the completing thread. A failure ends its chain, because immediate failures would recurse forever.
  */
 final class ClosedLoop {
     private final LongAdder ended = new LongAdder();
@@ -16,9 +16,9 @@ final class ClosedLoop {
     private volatile boolean over;
 
     /**
-     * What a run came to.
+     * The result of a run.
      *
-     * @param cpuMicros CPU time of the process per operation, on all sides of it
+     * @param cpuMicros CPU time per operation of the whole process, client and servers included
      */
     record Result(double perSecond, double cpuMicros, long failed) {}
 
@@ -51,7 +51,7 @@ final class ClosedLoop {
         }
     }
 
-    /** One of the operations that are on the way, and those that follow it. */
+    /** A sequence of operations that occupies one in-flight slot. */
     private final class Chain implements Contestant.Done {
         private final Operations operations;
         private final CountDownLatch chains;

@@ -1,22 +1,22 @@
 package dev.sluice.benchmarks.data;
 
-/** One way to carry operations out. */
+/** A backend that executes the benchmark's operations. */
 interface Contestant {
     String name();
 
-    /** Begins a read; {@code done} hears of its end, perhaps inside this call. */
+    /** Starts a read. {@code done} is called on completion, possibly before this method returns. */
     void read(long row, Done done);
 
-    /** Begins a write. */
+    /** Starts a write. */
     void write(long row, byte[] value, Done done);
 
-    /** Begins to read up to that many rows of one hash key, from a row on. */
+    /** Starts a scan of up to {@code rowsMax} rows of one hash key, beginning at {@code row}. */
     void scan(long row, int rowsMax, Done done);
 
-    /** How many operations may be under way at once; 1 for one that carries them out inside the call. */
+    /** Returns the maximum number of operations in flight; 1 for a synchronous backend. */
     int inFlightMax();
 
-    /** Hears once of the end of an operation. */
+    /** Called once when an operation completes. */
     interface Done {
         void done(boolean ok);
     }

@@ -49,8 +49,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The data path under load: a cluster in this process and its client; beside it the engine alone with the same rows, and
- * sockets alone with requests and replies of the same sizes. They take turns in every round.
+ * Benchmarks the data path through a client and an in-process cluster. Each round also measures two baselines: the storage engine alone
+ * with the same rows, and raw sockets with requests and replies of the same sizes.
  */
 @Command(
         name = "data",
@@ -270,7 +270,7 @@ public final class DataBenchmark implements Callable<Integer> {
         return location;
     }
 
-    /** The contestants, each with its own number of rows: all begin with the same. */
+    /** The backends and their row counts, which start out equal and grow independently. */
     private record Sides(Map<Case.Side, Contestant> contestants, Map<Case.Side, AtomicLong> rows, DataSet data) {
         Sides(EngineContestant engine, SocketsContestant sockets, ClientContestant client, DataSet data) {
             this(
@@ -292,7 +292,7 @@ public final class DataBenchmark implements Callable<Integer> {
     private void run(Case next, Sides sides) throws InterruptedException {
         KeyDistribution.Chooser chooser = next.keys().chooser(rows);
         SplittableRandom random = new SplittableRandom(seed);
-        // The first turns only warm up.
+        // Warm-up runs.
         for (Case.Side side : Case.Side.values()) {
             peak(next, sides, side, chooser, random);
         }
@@ -306,7 +306,7 @@ public final class DataBenchmark implements Callable<Integer> {
         }
         double perSecond =
                 rate > 1 ? rate : rate * next.of(Case.Side.CLIENT).peak().median();
-        // Few requests at a time take other ways through the code than many do: they are compiled anew.
+        // Warm up again: low concurrency takes other code paths, which the JIT has to compile.
         for (Case.Side side : Case.Side.values()) {
             paced(next, sides, side, chooser, random, perSecond);
         }
@@ -327,7 +327,7 @@ public final class DataBenchmark implements Callable<Integer> {
         return new ClosedLoop().run(operations, sides.of(side).inFlightMax(), (long) (seconds * NANOS_PER_SECOND));
     }
 
-    /** A turn of the open loop; latencies in nanoseconds. */
+    /** The result of an open-loop run. Latencies are in nanoseconds. */
     record Paced(double perSecond, Histogram latencies, long failed) {}
 
     private Paced paced(

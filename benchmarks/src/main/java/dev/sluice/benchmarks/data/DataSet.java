@@ -6,9 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a run: {@code user<n>} as hash key, with so many sort keys each; values of random bytes. */
+/** The benchmark's rows: hash keys {@code user<n>}, each with a fixed number of sort keys, and random values. */
 final class DataSet {
-    /** Rows of one hash key: what a scan can read at once. */
+    /** Also the maximum length of a scan. */
     static final int ROWS_PER_HASH_KEY = 100;
 
     private static final int VALUES = 256;
@@ -41,7 +41,7 @@ final class DataSet {
         return values[(int) (draw & (VALUES - 1))];
     }
 
-    /** All rows, as a file set is built of them. */
+    /** Returns all rows as input for a file set build. */
     RowSource source() {
         return new RowSource() {
             private long next;

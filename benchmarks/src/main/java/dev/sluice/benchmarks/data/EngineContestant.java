@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The engine itself, on the calling thread: one RocksDB per partition with the options of a replica server, the same file
- * set published. No log, no replication, no network: the limit of what a server can do with one thread.
+ * Calls the storage engine directly on the calling thread: one RocksDB per partition, with a replica server's options and the same file
+ * set. Without log, replication and network, it is an upper bound for a single-threaded server.
  */
 final class EngineContestant implements Contestant, AutoCloseable {
     private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);

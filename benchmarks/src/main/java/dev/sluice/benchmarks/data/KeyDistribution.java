@@ -2,16 +2,16 @@ package dev.sluice.benchmarks.data;
 
 import java.util.SplittableRandom;
 
-/** How often which row is chosen. */
+/** The probability distribution from which rows are chosen. */
 enum KeyDistribution {
-    /** All rows alike. */
+    /** All rows are equally likely. */
     UNIFORM,
-    /** Few rows often, most rows seldom (constant 0.99); the frequent ones lie anywhere. */
+    /** Zipfian with exponent 0.99; the hot rows are scattered over the key space. */
     ZIPFIAN,
-    /** As zipfian, the rows that were inserted last most often. */
+    /** Zipfian by recency: the most recently inserted rows are the hottest. */
     LATEST;
 
-    /** Chooses rows below a number that grows as rows are inserted. Safe for use by several threads. */
+    /** Returns a thread-safe chooser for a table that starts with {@code rows} rows and may grow. */
     Chooser chooser(long rows) {
         return switch (this) {
             case UNIFORM -> (random, count) -> random.nextLong(count);

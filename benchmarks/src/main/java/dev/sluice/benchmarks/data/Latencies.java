@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Latencies of one turn of an open loop, in nanoseconds, and how many operations failed. */
+/** Records the latencies, in nanoseconds, and the failure count of one open-loop run. */
 final class Latencies implements OpenLoop.Recorder {
     private static final long HIGHEST_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -15,8 +15,8 @@ final class Latencies implements OpenLoop.Recorder {
     private final long countedFromNanos;
 
     /**
-     * @param countedFromNanos by {@link System#nanoTime}: operations that were to begin earlier are not in the latencies, but
-     *     their failures count
+     * @param countedFromNanos a {@link System#nanoTime} value; operations scheduled earlier are excluded from the latencies, but their
+     *     failures count
      */
     Latencies(long countedFromNanos) {
         this.countedFromNanos = countedFromNanos;

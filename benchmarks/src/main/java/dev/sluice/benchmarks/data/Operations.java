@@ -3,7 +3,7 @@ package dev.sluice.benchmarks.data;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Draws operations of a workload and hands them to a contestant. For one thread; each thread has its own. */
+/** Generates a workload's random operations and submits them to a backend. Not thread-safe; each thread has its own. */
 final class Operations {
     private static final int SCAN_ROWS_MAX = 100;
 
@@ -14,7 +14,7 @@ final class Operations {
     private final SplittableRandom random;
     private final AtomicLong rowCount;
 
-    /** @param rowCount rows that the contestant has; grows with inserts */
+    /** @param rowCount the backend's row count, which inserts increase */
     Operations(
             Workload workload,
             KeyDistribution.Chooser chooser,

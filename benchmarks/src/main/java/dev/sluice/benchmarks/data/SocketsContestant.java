@@ -18,18 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way there and back without a store: requests and replies about as long as the client's (all requests begin as a get
- * does), handed to one network thread, which sends them over one socket to each of so many servers, which have a thread each
- * and do nothing. What no store behind sockets can go below, on this machine and at this time.
+ * A network-only baseline for this machine. One network thread sends requests over one socket per server, and each server is a thread that
+ * only replies. Messages are about as large as the client's, with a get's overhead for every request type. No store accessed over sockets
+ * can be faster.
  */
 final class SocketsContestant implements Contestant, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SocketsContestant.class);
 
-    /** A get of a row of {@link DataSet} in the protocol of Pegasus. */
+    /** The size of a Pegasus get request for a {@link DataSet} row. */
     private static final int REQUEST_BYTES = 108;
-    /** The reply to it without the value. */
+    /** The size of a get reply, excluding the value. */
     private static final int REPLY_BYTES = 102;
-    /** A row of the reply to a scan without the value. */
+    /** The size of one row in a scan reply, excluding the value. */
     private static final int SCANNED_ROW_BYTES = 18;
 
     private final int valueBytes;
@@ -44,7 +44,7 @@ final class SocketsContestant implements Contestant, AutoCloseable {
 
     private record HandedOver(int connection, BareConnection.Request request) {}
 
-    /** What a thread does. */
+    /** The body of a thread. */
     private interface Work {
         void run() throws IOException;
     }
@@ -55,7 +55,7 @@ final class SocketsContestant implements Contestant, AutoCloseable {
         this.inFlightMax = inFlightMax;
     }
 
-    /** Starts so many servers on the loopback interface, and connects to them. */
+    /** Starts the servers on the loopback interface and connects to them. */
     static SocketsContestant open(int servers, int valueBytes, int inFlightMax) throws IOException {
         SocketsContestant contestant = new SocketsContestant(Selector.open(), valueBytes, inFlightMax);
         try (ServerSocketChannel listening = ServerSocketChannel.open()) {
@@ -106,7 +106,7 @@ final class SocketsContestant implements Contestant, AutoCloseable {
         handOver(row, REQUEST_BYTES, (int) (REPLY_BYTES + rows * (SCANNED_ROW_BYTES + valueBytes)), done);
     }
 
-    /** What is under way fails. */
+    /** Stops all threads and fails the operations in flight. */
     @Override
     public void close() throws IOException {
         over = true;
@@ -144,7 +144,7 @@ final class SocketsContestant implements Contestant, AutoCloseable {
         }
     }
 
-    /** The network thread. */
+    /** The network thread's main loop. */
     private void carry() throws IOException {
         try {
             while (!over) {

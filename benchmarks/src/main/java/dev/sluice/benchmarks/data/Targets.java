@@ -5,14 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What the data path is to reach on two cores, and whether a run did. */
+/** The performance targets of the data path on two cores, evaluated for a run. */
 record Targets(List<Target> targets) {
     private static final double READ_RATIO_MIN = 0.25;
     private static final double READ_P99_MICROS_MAX = 2_000;
     private static final double WRITES_PER_SECOND_MIN = 10_000;
     private static final int SMALL_VALUE_BYTES = 100;
 
-    /** Of the cases of a run that they speak of: values of 100 bytes, and writes only where replicas take part. */
+    /** Evaluates the cases that have targets: those with 100-byte values, and writes only if they are replicated. */
     static Targets of(List<Case> cases, int replicas) {
         List<Target> targets = new ArrayList<>();
         for (Case each : cases) {

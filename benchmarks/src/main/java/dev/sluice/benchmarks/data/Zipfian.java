@@ -3,8 +3,8 @@ package dev.sluice.benchmarks.data;
 import java.util.SplittableRandom;
 
 /**
- * Ranks from 0 up whose frequency falls with a power of 0.99: the generator of Gray et al., "Quickly generating
- * billion-record synthetic databases" (1994).
+ * Generates Zipfian-distributed ranks from 0 with exponent 0.99, using the algorithm of Gray et al., "Quickly generating billion-record
+ * synthetic databases" (1994).
  */
 final class Zipfian {
     private static final double THETA = 0.99;

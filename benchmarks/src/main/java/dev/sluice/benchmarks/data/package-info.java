@@ -1,4 +1,4 @@
-/** Load on the data path: the same operations through the client and straight on the engine, in turns. */
+/** Compares client operations with engine and socket baselines. Start with {@link dev.sluice.benchmarks.data.DataBenchmark}. */
 @NullMarked
 package dev.sluice.benchmarks.data;
 

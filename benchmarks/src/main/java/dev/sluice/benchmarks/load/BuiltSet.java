@@ -19,14 +19,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * A file set that is ready to be loaded into any app of that name and number of partitions.
+ * A file set that can be loaded into any app with this name and partition count.
  *
- * @param root of the block store
- * @param sst its files
- * @param bytes of them
+ * @param root the root of the block store
+ * @param sst the set's SST files
+ * @param bytes their total size
  */
 record BuiltSet(LoadRows rows, Path root, String cluster, String app, List<Path> sst, long bytes) {
-    /** @param temporary for the build; gone afterwards */
+    /** @param temporary the build's scratch directory, which is cleaned up afterwards */
     static BuiltSet build(
             LoadRows rows, Path root, Path temporary, String app, int partitions, SstOptions sst, StopSignal stop)
             throws IOException, BuildException, StoppedException {

@@ -126,7 +126,7 @@ public final class CheckpointBenchmark implements Callable<Integer> {
                 double restore = restore(cluster, backups);
                 double rewrite =
                         new PlainRewrite(set.sst(), SstOptions.DEFAULTS, stop).run(directory.resolve("rewritten"));
-                if (round > 0) { // the first runs code that is not compiled yet
+                if (round > 0) { // round 0 is the JIT warm-up
                     say(
                             "round %d of %d: load %.2f s, checkpoint %.2f s, restore %.2f s, plain program %.2f s",
                             round, rounds, load, save, restore, rewrite);
@@ -238,7 +238,7 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         atLeast("read rate at an epoch ÷ latest", Summary.of(reads), 0.9);
     }
 
-    /** Operations per second, with so many on their way. */
+    /** Returns the operations per second with {@code IN_FLIGHT} operations in flight. */
     private double rate(LongFunction<CompletableFuture<?>> operation) throws StoppedException {
         Semaphore free = new Semaphore(IN_FLIGHT);
         AtomicLong done = new AtomicLong();
@@ -258,7 +258,7 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         return done.get() / ((System.nanoTime() - start) / 1e9);
     }
 
-    /** On quiet clusters: a mark of an app, and a write where each one is fsynced. */
+    /** Compares the latency of an epoch mark with that of an fsynced write on an idle cluster. */
     private void marks(Path directory) throws IOException, StoppedException {
         List<Double> marks = new ArrayList<>();
         List<Double> writes = new ArrayList<>();

@@ -9,17 +9,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Rows of a set, written through the client for a while.
+ * A time-limited sample of writing a set's rows through the client.
  *
- * @param rows that were written
- * @param seconds that it took
- * @param rowsOfSet rows that there are
+ * @param rows the number of rows written
+ * @param seconds the time taken
+ * @param rowsOfSet the total number of rows in the set
  */
 record ClientSample(long rows, double seconds, long rowsOfSet) {
     private static final int WRITES_IN_FLIGHT_MAX = 64;
     private static final int ROWS_BETWEEN_REPORTS = 1_000;
 
-    /** Writes rows in an order that knows nothing of partitions, until all are written or the time is over. */
+    /** Writes rows without grouping them by partition, until all are written or the time is up. */
     static ClientSample write(Table table, LoadRows set, double secondsMax, StopSignal stop) throws StoppedException {
         long row = 0;
         long start = System.nanoTime();

@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A fresh cluster for one case: a meta server and three replica servers in this process, gone with its data at the end. */
+/** A fresh in-process cluster of one meta server and three replica servers. Closing it deletes its data. */
 final class Cluster implements AutoCloseable {
     static final int REPLICAS = 3;
 
@@ -40,7 +40,7 @@ final class Cluster implements AutoCloseable {
         this.client = client;
     }
 
-    /** Starts it and returns when it serves. */
+    /** Starts the cluster and waits until it is ready. */
     static Cluster start(Path directory, Map<String, String> settings) throws IOException {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, REPLICAS).with(settings);
         Onebox onebox = Onebox.start(layout);
@@ -57,7 +57,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Checkpoints and epochs begin once all servers are known to read the newest format version. */
+    /** Waits until the cluster uses the newest format version, which checkpoints and epochs require. */
     void awaitNewestFormat(StopSignal stop) throws StoppedException {
         String newest = Integer.toString(Formats.NEWEST);
         while (!newest.equals(admin().clusterInfo().get("format"))) {
@@ -81,7 +81,7 @@ final class Cluster implements AutoCloseable {
         return client.table(app);
     }
 
-    /** Makes an app that serves, and returns its id. */
+    /** Creates an app, waits until it is healthy, and returns its id. */
     int createApp(String app, int partitions) {
         return createApp(app, partitions, Map.of());
     }
@@ -92,7 +92,7 @@ final class Cluster implements AutoCloseable {
         return id;
     }
 
-    /** A client whose operations are tried once: what is rejected fails. To be closed by the caller. */
+    /** Returns a client that does not retry, so that rejections surface as failures. The caller must close it. */
     SluiceClient clientThatTriesOnce() {
         int attemptMs = 10_000;
         int pauseMs = 2 * attemptMs;
@@ -101,7 +101,7 @@ final class Cluster implements AutoCloseable {
                 new ClientOptions(attemptMs, attemptMs, attemptMs, TIMEOUT_MS, pauseMs, pauseMs, false));
     }
 
-    /** Bytes that all replica servers have read from block stores so far, by their own meters. */
+    /** Returns the total bytes that the replica servers have read from block stores, according to their metrics. */
     long bytesFromStore() throws IOException {
         HttpClient http = HttpClient.newHttpClient();
         long bytes = 0;
@@ -120,7 +120,7 @@ final class Cluster implements AutoCloseable {
         return bytes;
     }
 
-    /** Bytes of all files of all replica servers, each counted once under however many names. */
+    /** Returns the cluster's disk usage in bytes, counting hard-linked files once. */
     long bytesOnDisk() throws IOException {
         return diskUse().bytes();
     }

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
 /**
- * What no load with as many replicas can beat: the same files copied so often, all copies at the same time, each file with
- * an fsync. Bytes go through memory, so that a file system which can share blocks does not.
+ * A lower bound for load time: copies the files once per replica, concurrently, with an fsync per file. Data goes through a buffer so that
+ * the file system cannot use reflinks.
  */
 final class CopyLimit {
     private static final int BUFFER_BYTES = 1 << 20;
@@ -37,9 +37,9 @@ final class CopyLimit {
     }
 
     /**
-     * Copies into that directory, which must not exist and is gone afterwards. Returns the nanoseconds.
+     * Copies into the directory, which must not exist and is deleted afterwards. Returns the elapsed nanoseconds.
      *
-     * @param onCopied hears of bytes that were copied, on several threads
+     * @param onCopied receives the byte counts, from several threads
      */
     long run(Path directory, LongConsumer onCopied) throws IOException, StoppedException {
         ExecutorService threads = Executors.newFixedThreadPool(copies);
@@ -85,7 +85,7 @@ final class CopyLimit {
         }
     }
 
-    /** Nothing may write any more when the copies are deleted. */
+    /** Stops the threads, so that nothing is still writing when the copies are deleted. */
     private static void end(ExecutorService threads) {
         threads.shutdownNow();
         try {

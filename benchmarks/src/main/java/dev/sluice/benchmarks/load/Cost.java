@@ -1,8 +1,8 @@
 package dev.sluice.benchmarks.load;
 
 /**
- * What a phase took.
+ * The wall-clock and CPU time of a phase.
  *
- * @param cpuSeconds of all threads and processes that took part
+ * @param cpuSeconds summed over all participating threads and processes
  */
 record Cost(double seconds, double cpuSeconds) {}

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 
-/** What went wrong with operations, counted. Safe for use by several threads. */
+/** Counts failed operations by cause. Thread-safe. */
 final class Failures {
-    /** The server did not carry the operation out, and said so. */
+    /** Errors with which a server explicitly rejects an operation without executing it. */
     private static final Set<ErrorCode> REJECTIONS = EnumSet.of(
             ErrorCode.ERR_BUSY,
             ErrorCode.ERR_CAPACITY_EXCEEDED,
@@ -27,7 +27,7 @@ final class Failures {
     private long wrong;
     private long unended;
 
-    /** An operation that ended with an error. */
+    /** Counts an operation that failed with an error. */
     synchronized void add(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -35,12 +35,12 @@ final class Failures {
         byError.merge(error, 1L, Long::sum);
     }
 
-    /** A read whose result was not what was written. */
+    /** Counts a read that returned a wrong value. */
     synchronized void addWrong() {
         wrong++;
     }
 
-    /** Operations that never ended. */
+    /** Counts operations that never completed. */
     synchronized void addUnended(long operations) {
         unended += operations;
     }
@@ -52,7 +52,7 @@ final class Failures {
                 .sum();
     }
 
-    /** Errors that are no rejections, and operations that never ended. */
+    /** Returns the number of errors other than rejections, plus the operations that never completed. */
     synchronized long failed() {
         return byError.values().stream().mapToLong(Long::longValue).sum() - rejected() + unended;
     }
@@ -65,7 +65,7 @@ final class Failures {
         return rejected() + failed() + wrong();
     }
 
-    /** Every error with its number, the frequent ones first. */
+    /** Returns the count of each error, most frequent first. */
     synchronized Map<String, Object> json() {
         Map<String, Object> json = new LinkedHashMap<>();
         byError.entrySet().stream()

@@ -16,12 +16,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Somebody who reads and somebody who writes, each at a fixed rate, whatever else goes on. The writer goes round over rows of
- * its own; the reader reads those of a set, or the writer's where the app holds no set yet.
+ * Foreground client traffic: one open-loop reader and one open-loop writer. The writer cycles through its own rows. The reader reads a
+ * set's rows, or the writer's rows if the app holds no set yet.
  */
 final class Foreground implements AutoCloseable {
     private static final int OWN_ROWS_MIN = 10_000;
-    /** A row is written again only when its last write has ended, or failed, long ago. */
+    /** The minimum time between writes to the same row, long enough for the previous write to have completed or failed. */
     private static final int SECONDS_PER_ROUND = 20;
 
     private static final int IN_FLIGHT_MAX = 64;
@@ -32,9 +32,9 @@ final class Foreground implements AutoCloseable {
     private final Rates rates;
     private final @Nullable List<LoadRows> sets;
     private final byte[] filler;
-    /** By row of the writer: the last version that was acknowledged. */
+    /** The last acknowledged version of each of the writer's rows. */
     private final AtomicLongArray acknowledged;
-    /** By row of the writer: when that was, by {@link System#nanoTime}. */
+    /** The {@link System#nanoTime} of each row's last acknowledgment. */
     private final AtomicLongArray acknowledgedNanos;
 
     private final Samples reads = new Samples();
@@ -56,9 +56,8 @@ final class Foreground implements AutoCloseable {
     }
 
     /**
-     * @param table of a client that tries once, so that nothing that was rejected goes unseen
-     * @param sets sets of the same keys, whose rows are read: each read must find the value of one of them; null to read the
-     *     writer's rows
+     * @param table must use a client that does not retry, so that every rejection is counted
+     * @param sets sets with identical keys; each read must return the value from one of them. Null to read the writer's rows
      */
     Foreground(Table table, Rates rates, int valueBytes, long seed, @Nullable List<LoadRows> sets) {
         this.table = table;
@@ -72,7 +71,7 @@ final class Foreground implements AutoCloseable {
         this.acknowledgedNanos = new AtomicLongArray(acknowledged.length());
     }
 
-    /** Writes each row of the writer once, through a client that may try again. */
+    /** Writes each of the writer's rows once, through a client that may retry. */
     void prepare(Table through) {
         try (RowWriter writer = new RowWriter(through, IN_FLIGHT_MAX)) {
             for (int row = 0; row < acknowledged.length(); row++) {
@@ -88,7 +87,7 @@ final class Foreground implements AutoCloseable {
         run("foreground-writer", rates.writesPerSecond(), this::write, writes);
     }
 
-    /** Ends both, and returns when their last operations have ended. */
+    /** Stops the reader and the writer, and waits for their outstanding operations. */
     @Override
     public void close() {
         isOver = true;
@@ -115,20 +114,20 @@ final class Foreground implements AutoCloseable {
     }
 
     /**
-     * What became of the writer's rows.
+     * The result of verifying the writer's rows.
      *
-     * @param visible are to be there: all but those that a replacement hides, which came after they were written
-     * @param wrong of these, those that are not as they were written last
+     * @param visible the number of rows that must exist: all except those hidden by a later replace load
+     * @param wrong how many of those differ from their last write
      */
     record OwnRows(long visible, long wrong) {
         static final OwnRows NONE = new OwnRows(0, 0);
     }
 
     /**
-     * Reads all of the writer's rows, after the end.
+     * Verifies all of the writer's rows. Call it after the traffic has stopped.
      *
-     * @param replacedNanos by when a replacement was published that hides what was acknowledged before, by
-     *     {@link System#nanoTime}; null if there was none
+     * @param replacedNanos the {@link System#nanoTime} by which a replace load was published, which may hide rows acknowledged earlier;
+     *     null if there was none
      */
     OwnRows readOwnRows(Table from, @Nullable Long replacedNanos) {
         long wrong = 0;
@@ -194,7 +193,7 @@ final class Foreground implements AutoCloseable {
                 done);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the end is told to whoever counts
+    @SuppressWarnings("FutureReturnValueIgnored") // completion is reported to done
     private <T> void tell(CompletableFuture<T> future, Predicate<T> isRight, OpenLoop.Done done) {
         future.whenComplete((result, failure) -> {
             boolean ok = failure == null && isRight.test(result);

@@ -219,7 +219,7 @@ public final class LoadBenchmark implements Callable<Integer> {
                 stop);
     }
 
-    /** The first load of a process runs code that is not compiled yet; servers run for longer. */
+    /** Runs a small untimed load to warm up the JIT, as it would be in a long-running server. */
     private void warmUp(Path directory, LoadRun.Settings settings)
             throws IOException, BuildException, StoppedException {
         LoadRows rows = LoadRows.ofSize(Math.min(WARM_UP_BYTES_MAX, size.bytes()), valueBytes, seed);

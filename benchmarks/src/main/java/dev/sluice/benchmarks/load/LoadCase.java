@@ -7,10 +7,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A way to load that is measured. Another one is a line in {@link #ALL}.
+ * A load scenario to measure. To add one, extend {@link #ALL}.
  *
- * @param into what the app holds before
- * @param hasForeground whether others read and write the app meanwhile
+ * @param into the app's content before the load
+ * @param hasForeground whether clients read and write the app during the load
  */
 record LoadCase(Mode mode, Transfer transfer, Into into, boolean hasForeground) {
     static final List<LoadCase> ALL = List.of(
@@ -23,12 +23,12 @@ record LoadCase(Mode mode, Transfer transfer, Into into, boolean hasForeground) 
             new LoadCase(Mode.REPLACE, Transfer.EACH, Into.EXISTING, false),
             new LoadCase(Mode.REPLACE, Transfer.EACH, Into.EXISTING, true));
 
-    /** How loaded rows and those that are there come together. */
+    /** How loaded rows combine with existing rows. */
     enum Mode {
         MERGE(3.0, LoadMode.MERGE),
         REPLACE(1.5, LoadMode.REPLACE);
 
-        /** Most that the p99 of reads may grow during a load. */
+        /** The target for read p99 during a load, as a multiple of the p99 without one. */
         private final double readRatioMax;
 
         private final LoadMode mode;
@@ -47,14 +47,14 @@ record LoadCase(Mode mode, Transfer transfer, Into into, boolean hasForeground) 
         }
     }
 
-    /** How the files come to the replicas. */
+    /** How the files reach the replicas. */
     enum Transfer {
         /** Every replica reads the store. */
         EACH(2.0, "each"),
         /** One replica reads the store, the others read from it. */
         RELAY(1.5, "relay");
 
-        /** Longest time of a load, in times of copying the same bytes for every replica. */
+        /** The target for load time, as a multiple of the time to copy the same bytes once per replica. */
         private final double copyRatioMax;
 
         private final String option;
@@ -87,12 +87,12 @@ record LoadCase(Mode mode, Transfer transfer, Into into, boolean hasForeground) 
         }
     }
 
-    /** {@code merge-each-empty-foreground}: how it is chosen. */
+    /** Returns the command-line name, such as {@code merge-each-empty-foreground}. */
     String name() {
         return word(mode) + "-" + word(transfer) + "-" + word(into) + (hasForeground ? "-foreground" : "");
     }
 
-    /** {@code merge, each, into an empty app, with foreground}: how a person reads it. */
+    /** Returns the display name, such as {@code merge, each, into an empty app, with foreground}. */
     String title() {
         return word(mode) + ", " + word(transfer) + ", " + into.title + (hasForeground ? ", with foreground" : "");
     }

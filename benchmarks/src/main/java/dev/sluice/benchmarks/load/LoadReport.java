@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The tables of a run. */
+/** Formats the result tables of the load benchmark. */
 final class LoadReport {
     private static final double BYTES_PER_MIB = 1 << 20;
 
     private LoadReport() {}
 
-    /** How fast, and at which cost. */
+    /** Returns the table of throughput and resource use. */
     static TextTable loads(List<LoadResult> results, double clientSeconds) {
         TextTable table = TextTable.columns(
                 "loads",
@@ -46,7 +46,7 @@ final class LoadReport {
         return table;
     }
 
-    /** What reads and writes of others took. */
+    /** Returns the table of foreground read and write latencies. */
     static TextTable foreground(List<LoadResult> results) {
         TextTable table =
                 TextTable.columns("foreground", "case", "", "when", "number", "p50 ms", "p99 ms", "p99.9 ms", "max ms");
@@ -83,7 +83,7 @@ final class LoadReport {
                 text("%.1f", found.maxMs())));
     }
 
-    /** The limits that the loads are compared with. */
+    /** Returns the table of baselines. */
     static TextTable limits(Summary copySeconds, ClientSample client) {
         return TextTable.facts("beside them")
                 .add(text("copy %d times with fsync, seconds", Cluster.REPLICAS), copySeconds)

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What one case came to, round by round. */
+/** The per-round results of one load scenario. */
 final class LoadResult {
     private static final double BYTES_PER_GB = 1e9;
 
@@ -21,17 +21,17 @@ final class LoadResult {
     }
 
     /**
-     * One round.
+     * The measurements of one round.
      *
      * @param seconds from the start request to SUCCEED
-     * @param secondsToEnd from the start request until nothing of the load is left
-     * @param copySeconds of copying the same bytes for every replica, measured just before
-     * @param setBytes of the file set
-     * @param bytesFromStore that the replicas read
-     * @param cpuSeconds of this process until SUCCEED: servers, client, foreground
-     * @param othersCpuSeconds of all other processes of the machine in that time
-     * @param rollback null if there was nothing to go back to, or others wrote meanwhile
-     * @param foreground null if there was none
+     * @param secondsToEnd from the start request to the end of cleanup
+     * @param copySeconds the time to copy the same bytes once per replica, measured just before
+     * @param setBytes the size of the file set
+     * @param bytesFromStore the bytes that the replicas read from the store
+     * @param cpuSeconds CPU time of this process until SUCCEED, including servers, client and foreground traffic
+     * @param othersCpuSeconds CPU time of all other processes on the machine in that period
+     * @param rollback null unless the load was a replace without foreground traffic
+     * @param foreground null if there was no foreground traffic
      */
     record Round(
             double seconds,
@@ -72,7 +72,7 @@ final class LoadResult {
         }
     }
 
-    /** Some time of the foreground. */
+    /** The measurement periods: before, during and after the load. */
     enum Time {
         QUIET,
         DURING,
@@ -80,9 +80,9 @@ final class LoadResult {
     }
 
     /**
-     * What the foreground found.
+     * The latencies and errors of the foreground traffic.
      *
-     * @param publishWriteMsMax slowest write that was to begin while the load was published, or in the second after
+     * @param publishWriteMsMax the slowest write scheduled during the publish or within one second after it
      */
     record ForegroundFigures(
             Map<Time, Samples.Figures> reads,
@@ -92,7 +92,7 @@ final class LoadResult {
             long failed,
             long wrong,
             Map<String, Object> errors) {
-        /** p99 of reads during the load, in times of the quiet one. */
+        /** Returns the read p99 during the load, divided by the p99 before it. */
         double readRatio() {
             return of(reads, Time.DURING).p99Ms() / of(reads, Time.QUIET).p99Ms();
         }
@@ -160,7 +160,7 @@ final class LoadResult {
         return summary(round -> round.cpuSeconds() / (round.setBytes() / BYTES_PER_GB));
     }
 
-    /** Processors that other processes of the machine kept busy: with much of that a run says little. */
+    /** Returns how many CPUs other processes kept busy. A high value makes the run unreliable. */
     Summary othersProcessors() {
         return summary(round -> round.othersCpuSeconds() / round.seconds());
     }
@@ -173,7 +173,7 @@ final class LoadResult {
         return rounds.stream().mapToLong(Round::residentBytesMax).max().orElse(0);
     }
 
-    /** Rows that were wrong, and operations that were rejected, failed or read something wrong. */
+    /** Counts wrong rows, plus operations that were rejected, failed or returned a wrong value. */
     long notRight() {
         return rounds.stream()
                 .mapToLong(round -> round.wrongRows()

@@ -9,13 +9,13 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a set: row i has a hash key of its own and an empty sort key; its value is drawn from the seed and i, so that
- * it can be told again, and does not compress.
+ * Generates the rows of a set. Each row has a distinct hash key and an empty sort key. Its value is incompressible and derived from the
+ * seed and the row number, so it can be recomputed for verification.
  *
- * @param rows how many
- * @param valueBytes of each value
+ * @param rows the number of rows
+ * @param valueBytes the size of each value
  * @param first the number of the first row
- * @param ttlSeconds of each row; 0 for none
+ * @param ttlSeconds the TTL of each row; 0 for none
  */
 record LoadRows(long rows, int valueBytes, long seed, long first, long ttlSeconds) {
     private static final String PREFIX = "row-";
@@ -31,12 +31,12 @@ record LoadRows(long rows, int valueBytes, long seed, long first, long ttlSecond
         }
     }
 
-    /** Rows from 0 on that never expire. */
+    /** Creates rows numbered from 0, without a TTL. */
     LoadRows(long rows, int valueBytes, long seed) {
         this(rows, valueBytes, seed, 0, 0);
     }
 
-    /** So many rows that stored keys and values are as large as asked for; at least one. */
+    /** Returns enough rows, at least one, for the stored keys and values to total about {@code bytes}. */
     static LoadRows ofSize(long bytes, int valueBytes, long seed) {
         return new LoadRows(Math.max(1, bytes / (ROW_BYTES_WITHOUT_VALUE + valueBytes)), valueBytes, seed);
     }
@@ -68,7 +68,7 @@ record LoadRows(long rows, int valueBytes, long seed, long first, long ttlSecond
         return new LoadRows(rows, valueBytes, otherSeed, first, ttlSeconds);
     }
 
-    /** All rows, as a file set is built of them. */
+    /** Returns all rows as input for a file set build. */
     RowSource source() {
         return new RowSource() {
             private long next;

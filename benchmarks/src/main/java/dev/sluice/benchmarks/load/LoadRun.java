@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out one round of one case, on a cluster of its own. */
+/** Runs one round of one load scenario on a fresh cluster. */
 final class LoadRun {
     private static final int ROWS_READ_BACK_MAX = 2_000;
     private static final long WARM_UP_MS = 2_000;
@@ -37,12 +37,12 @@ final class LoadRun {
     private final StopSignal stop;
 
     /**
-     * What is the same for all cases.
+     * Settings shared by all scenarios.
      *
-     * @param directory for clusters
-     * @param servers options of the servers, by {@code section.name}
-     * @param quietMs time that the foreground is measured before the load
-     * @param afterMs and after it
+     * @param directory the parent directory for clusters
+     * @param servers server options by {@code section.name}
+     * @param quietMs how long foreground traffic is measured before the load
+     * @param afterMs how long it is measured after the load
      */
     record Settings(
             Path directory,
@@ -54,9 +54,9 @@ final class LoadRun {
             long seed) {}
 
     /**
-     * @param set what is loaded
-     * @param older the same keys with other values: what an app holds that is not empty
-     * @param say hears of what is wrong
+     * @param set the set to load
+     * @param older the same keys with other values, preloaded in scenarios with existing rows
+     * @param say receives a message for each verification failure
      */
     LoadRun(Settings settings, BuiltSet set, BuiltSet older, Consumer<String> say, StopSignal stop) {
         this.settings = settings;
@@ -66,7 +66,7 @@ final class LoadRun {
         this.stop = stop;
     }
 
-    /** @param copySeconds of copying the same bytes, measured just before */
+    /** @param copySeconds the time to copy the same bytes, measured just before */
     LoadResult.Round run(LoadCase loadCase, double copySeconds) throws IOException, StoppedException {
         Map<String, String> options = new LinkedHashMap<>(settings.servers());
         options.putAll(loadCase.transfer().settings());
@@ -204,7 +204,7 @@ final class LoadRun {
         return figures;
     }
 
-    /** Compares all replicas by digest, and reads rows back: of the set some, of the foreground all. */
+    /** Compares all replicas by digest, then reads back a sample of the set's rows and all foreground rows. */
     private long wrongRows(Cluster cluster, int appId, @Nullable Foreground foreground, @Nullable Long replacedNanos) {
         long wrong = 0;
         ReplicaDigests digests =

@@ -6,18 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What loads are to reach on two cores, and whether a run did. */
+/** The performance targets of loads on two cores, evaluated for a run. */
 final class LoadTargets {
     private static final double CLIENT_RATIO_MIN = 20;
     private static final double PUBLISH_WRITE_MS_MAX = 50;
 
     private static final double ROLLBACK_SECONDS_MAX = 1;
-    /** Two generations of as many bytes, and logs. */
+    /** The maximum fraction of disk usage that may remain after dropping one of two equal generations; allows for logs. */
     static final double SPACE_LEFT_MAX = 0.6;
 
     private LoadTargets() {}
 
-    /** @param clientSeconds that the same rows take through the client */
+    /** @param clientSeconds the time to write the same rows through the client */
     static List<Target> of(List<LoadResult> results, double clientSeconds) {
         List<Target> targets = new ArrayList<>();
         for (LoadResult result : results) {
@@ -94,7 +94,7 @@ final class LoadTargets {
         return String.format(Locale.ROOT, format, arguments);
     }
 
-    /** Without decimals where there are none. */
+    /** Formats a number, without decimals if it is an integer. */
     private static String plain(double number) {
         return number == Math.rint(number) ? text("%.0f", number) : text("%s", number);
     }

@@ -1,10 +1,10 @@
 package dev.sluice.benchmarks.load;
 
-/** Reads what servers say for Prometheus. */
+/** Parses metrics in the Prometheus text format. */
 final class Meters {
     private Meters() {}
 
-    /** Sum over all lines of that meter. Throws {@link IllegalArgumentException} if there is none. */
+    /** Returns the sum of all series of a metric. Throws {@link IllegalArgumentException} if there is none. */
     static long value(String metrics, String name) {
         double sum = 0;
         boolean isThere = false;

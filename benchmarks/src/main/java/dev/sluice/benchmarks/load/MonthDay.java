@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * @param liveHeapBytes of the process, after a full collection at the end of the day
  */
 record MonthDay(int number, double seconds, Disk disk, long openFiles, long liveHeapBytes, Map<LoadMode, App> apps) {
-    /** Disk use; as a peak, the two may be from different moments. */
+    /** Disk usage. In a peak value, the two fields may come from different samples. */
     record Disk(long bytes, long sstFiles) {
         static final Disk NONE = new Disk(0, 0);
 
@@ -26,9 +26,9 @@ record MonthDay(int number, double seconds, Disk disk, long openFiles, long live
     }
 
     /**
-     * The day of one app.
+     * One app's measurements for the day.
      *
-     * @param disk peak of all its replicas
+     * @param disk the peak over all its replicas combined
      * @param failedOperations client operations that were rejected or failed
      */
     record App(Disk disk, double loadSeconds, double readP99Ms, long failedOperations, long wrongReads) {}

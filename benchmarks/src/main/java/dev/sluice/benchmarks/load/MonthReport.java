@@ -20,7 +20,7 @@ record MonthReport(List<MonthDay> days) {
     private static final double GROWTH_MAX = 1.2;
     private static final double MIB = 1 << 20;
 
-    /** One figure in both windows. */
+    /** One metric's value in the early and the late window. */
     record Comparison(String name, double early, double late) {
         double ratio() {
             return late == early ? 1 : late / early;

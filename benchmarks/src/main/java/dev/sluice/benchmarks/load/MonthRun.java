@@ -55,7 +55,7 @@ final class MonthRun {
             Foreground.Rates rates,
             Map<String, String> overrides) {}
 
-    /** An app during one day. */
+    /** The state of one app during one simulated day. */
     private static final class AppDay {
         final LoadMode mode;
         final int appId;
@@ -102,7 +102,7 @@ final class MonthRun {
         return new MonthReport(days);
     }
 
-    /** What servers do every hour or more often must also happen several times in a day of seconds. */
+    /** Shortens the periodic maintenance intervals, so that maintenance runs several times in a simulated day. */
     private Map<String, String> serverOptions() {
         String often = Integer.toString(Math.max(1, plan.daySeconds / 2));
         Map<String, String> options = new HashMap<>(Map.of(
@@ -160,7 +160,7 @@ final class MonthRun {
                             failures.rejected() + failures.failed(),
                             failures.wrong()));
         }
-        // The clients' latency samples are not the cluster's heap.
+        // Release the clients' latency samples, so that they do not count as live heap.
         apps.clear();
         return new MonthDay(number, (end - start) / 1e9, peaks.total(), peaks.openFiles(), liveHeapBytes(), figures);
     }

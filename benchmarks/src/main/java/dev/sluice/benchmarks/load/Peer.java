@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Another store, which a script {@code run.sh} in some directory measures on the same rows. {@code run.sh tsv FILE BYTES} writes the rows.
- * {@code run.sh --mib=N --tsv=FILE --out=FILE} loads them, and writes JSON with {@code phases}: {@code phase}, {@code wall_s} and {@code cpu_s}
- * of {@code build}, {@code load}, and of its own fsynced copies under names that begin with {@code limit}.
+ * Measures another store on the same rows through an external script. {@code run.sh tsv FILE BYTES} generates the rows. {@code run.sh
+ * --mib=N --tsv=FILE --out=FILE} loads them and writes JSON whose {@code phases} have {@code phase}, {@code wall_s} and {@code cpu_s}. The
+ * phases are {@code build}, {@code load}, and fsynced copies with names that start with {@code limit}.
  */
 record Peer(Path directory, Path scratch, StopSignal stop) {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -36,7 +36,7 @@ record Peer(Path directory, Path scratch, StopSignal stop) {
         return round(Files.readString(report));
     }
 
-    /** The reads that show the rows are part of its load. Of several ways to copy the fastest counts. */
+    /** Parses the report. The peer's load phase includes its first reads, and the fastest copy method is used. */
     static VisibleRun.Round round(String report) throws IOException {
         JsonNode phases = JSON.readTree(report).path("phases");
         return new VisibleRun.Round(

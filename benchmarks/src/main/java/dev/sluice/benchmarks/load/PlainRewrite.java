@@ -22,7 +22,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
-/** What no checkpoint can beat by much: the rows of one replica read in order and written again, each file with an fsync. */
+/** The baseline for app checkpoints: reads one replica's rows in order and rewrites them, with an fsync per file. */
 final class PlainRewrite {
     private static final int THREADS = 2;
 
@@ -36,7 +36,7 @@ final class PlainRewrite {
         this.stop = stop;
     }
 
-    /** Writes into that directory, which must not exist and is gone afterwards. Returns the seconds. */
+    /** Writes into the directory, which must not exist and is deleted afterwards. Returns the elapsed seconds. */
     double run(Path directory) throws IOException {
         Files.createDirectories(directory);
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);

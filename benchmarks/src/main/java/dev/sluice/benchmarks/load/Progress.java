@@ -4,13 +4,13 @@ import dev.sluice.shell.ConsoleCheck;
 import dev.sluice.shell.TaskProgress;
 import java.io.PrintStream;
 
-/** Progress of the steps of a run, beside its results. */
+/** Creates progress displays on standard error, separate from the results. */
 final class Progress {
     private static final PrintStream STREAM = System.err;
 
     private Progress() {}
 
-    /** @param total of the units; -1 if it is not known */
+    /** @param total the number of units; -1 if unknown */
     static TaskProgress of(String task, long total, String unit) {
         return new TaskProgress(task, total, unit, STREAM, ConsoleCheck.isTerminal());
     }

@@ -14,11 +14,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Going back to the rows that a replacement has replaced, and giving up those that it brought.
+ * Measures rolling back a replace load, and the disk space freed by dropping the loaded generation.
  *
  * @param seconds from the request to SUCCEED
- * @param bytesWithBoth that all servers held on disk with both generations
- * @param bytesAfter and once the one that is not current was dropped
+ * @param bytesWithBoth disk usage of all servers with both generations
+ * @param bytesAfter disk usage after the non-current generation was dropped
  */
 record Rollback(double seconds, long bytesWithBoth, long bytesAfter) {
     private static final String GENERATIONS = "replica.generations";
@@ -66,7 +66,7 @@ record Rollback(double seconds, long bytesWithBoth, long bytesAfter) {
         }
     }
 
-    /** Whoever reads at the epoch before may do so for half a minute, and what is read stays. */
+    /** Waits for the space to be freed. The previous epoch stays readable for 30 seconds, which pins its files. */
     private static void awaitSpace(Cluster cluster, long withBoth, StopSignal stop)
             throws IOException, StoppedException {
         long end = System.nanoTime() + DROP_SECONDS_MAX * 1_000_000_000L;

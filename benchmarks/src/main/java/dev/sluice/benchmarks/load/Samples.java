@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Every operation of an open loop, with the time at which it was to begin: what was quiet and what was not is known only
- * afterwards. Safe for use by several threads.
+ * Records every open-loop operation with its scheduled start time, because the boundaries of the measurement periods are known only
+ * afterwards. Thread-safe.
  */
 final class Samples implements OpenLoop.Recorder {
     private static final int COUNT_MAX = 20_000_000;
@@ -22,9 +22,9 @@ final class Samples implements OpenLoop.Recorder {
     private int count;
 
     /**
-     * Operations of some time.
+     * Latency statistics for a period.
      *
-     * @param failed of them; their latencies count like the others
+     * @param failed the number of failed operations; their latencies are included
      */
     record Figures(long count, long failed, double p50Ms, double p99Ms, double p999Ms, double maxMs) {
         Map<String, Object> json() {
@@ -54,7 +54,7 @@ final class Samples implements OpenLoop.Recorder {
         count++;
     }
 
-    /** Operations that were to begin from the first time on and before the second. */
+    /** Returns the statistics of operations scheduled from {@code fromNanos} (inclusive) to {@code untilNanos} (exclusive). */
     synchronized Figures between(long fromNanos, long untilNanos) {
         Histogram histogram = new Histogram(HIGHEST_NANOS, 3);
         long failures = 0;

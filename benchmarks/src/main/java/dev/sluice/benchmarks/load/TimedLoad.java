@@ -9,29 +9,29 @@ import dev.sluice.shell.TaskProgress;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 
 /**
- * When a load was where, by {@link System#nanoTime}.
+ * The timestamps of a load's phases, from {@link System#nanoTime}.
  *
- * @param startNanos of the request
- * @param unpublishedNanos the last time at which it was not published yet
- * @param succeededNanos when a query first said SUCCEED
- * @param endedNanos when nothing of it was left to do
+ * @param startNanos when the start request was sent
+ * @param unpublishedNanos the last time the load was seen unpublished
+ * @param succeededNanos when a query first returned SUCCEED
+ * @param endedNanos when cleanup had finished
  */
 record TimedLoad(long startNanos, long unpublishedNanos, long succeededNanos, long endedNanos) {
     private static final long POLL_MS = 5;
 
-    /** Hears that the load is published everywhere. */
+    /** Notified when the load is published on all partitions. */
     interface Listener {
         void onSucceeded();
     }
 
-    /** Starts the load and watches it to its end. Throws {@link IllegalStateException} if it does not succeed. */
+    /** Starts the load and polls until it ends. Throws {@link IllegalStateException} if it does not succeed. */
     static TimedLoad run(
             String title, AdminClient admin, LoadSource source, long bytes, StopSignal stop, Listener listener)
             throws StoppedException {
         return run(title, admin, source, bytes, POLL_MS, stop, listener);
     }
 
-    /** @param downloadPollMs between two queries before the publish; each takes processor time from the load */
+    /** @param downloadPollMs the polling interval before the publish; each query takes CPU time from the load */
     static TimedLoad run(
             String title,
             AdminClient admin,

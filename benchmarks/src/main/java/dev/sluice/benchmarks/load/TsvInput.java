@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Rows in a file as users bring them: hash key, sort key and value between tabs, without a header, in no order, and all lines of one
+ * A TSV input file with the columns hash key, sort key and value. It has no header, its rows are unordered, and all lines have the same
  * length.
  *
- * @param lineBytes of each row with its line end
+ * @param lineBytes the length of a line including its terminator
  */
 record TsvInput(Path file, long rows, int lineBytes) {
     private static final int VALUE_BYTES = 1000;
@@ -35,7 +35,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
     /** A row of the file. */
     record Row(String hashKey, String sortKey, String value) {}
 
-    /** Writes so many bytes, up to a row more, and waits until they are on the disk. The same size gives the same file. */
+    /** Writes and fsyncs a file of {@code bytes}, rounded up to a full row. The content depends only on the size. */
     static TsvInput write(Path file, long bytes, StopSignal stop) throws IOException, StoppedException {
         byte[] value = new byte[VALUE_BYTES + 1];
         value[VALUE_BYTES] = '\n';
@@ -45,7 +45,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
             for (long row = 0; written < bytes; row++) {
                 stop.throwIfStopped();
                 SplittableRandom random = new SplittableRandom(row);
-                // The number of the row keeps keys apart, and what is drawn scatters them.
+                // The row number makes keys unique, and the random hash key scatters them.
                 byte[] keys = "%016x\t%08x\t".formatted(random.nextLong(), row).getBytes(US_ASCII);
                 long drawn = 0;
                 for (int i = 0; i < VALUE_BYTES; i++) {
@@ -62,7 +62,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
         return of(file);
     }
 
-    /** A file that somebody else wrote. */
+    /** Opens an existing file, deriving the row count from the length of its first line. */
     static TsvInput of(Path file) throws IOException {
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         try (InputStream in = Files.newInputStream(file)) {
@@ -85,7 +85,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
         return rows * lineBytes;
     }
 
-    /** So many rows, evenly spread over the file. */
+    /** Returns {@code count} rows, evenly spaced through the file. */
     List<Row> sample(int count) throws IOException {
         List<Row> sample = new ArrayList<>();
         try (FileChannel in = FileChannel.open(file)) {

@@ -20,14 +20,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** One round of the way from a file to rows that clients read: build, load, first reads; and the copies beside it. */
+/** One end-to-end round from input file to readable rows: build, load and first reads, plus a file copy baseline. */
 final class VisibleRun {
     private static final String APP = "visible";
     private static final String CLUSTER = "benchmark";
     private static final long DOWNLOAD_POLL_MS = 50;
     private static final int FIRST_READS = 16;
     private static final int ROWS_READ_BACK_MAX = 2_000;
-    /** Of what a build touches: its memory, the files on their way, and those in the store. */
+    /** Estimated memory that a build touches beyond the input size, including page cache for its files. */
     private static final long MEMORY_OF_BUILD_BYTES = 512L << 20;
 
     private final Path directory;
@@ -36,12 +36,12 @@ final class VisibleRun {
     private final StopSignal stop;
 
     /**
-     * What a round took.
+     * The cost of each phase of a round.
      *
-     * @param copies of the set's files, all at the same time, each with an fsync
-     * @param build with the start of its process
-     * @param load from its start to SUCCEED
-     * @param reads of a few rows in all parts of the input, right behind that
+     * @param copies copying the set's files once per replica, concurrently and with fsync
+     * @param build the build, including process startup
+     * @param load from the start request to SUCCEED
+     * @param reads reading a few rows from across the input, immediately after the load
      */
     record Round(Cost copies, Cost build, Cost load, Cost reads) {
         double seconds() {
@@ -106,7 +106,7 @@ final class VisibleRun {
         }
     }
 
-    /** Returns what the load took, and what the first reads did. */
+    /** Returns the cost of the load and the cost of the first reads. */
     private Cost[] load(TsvInput input, Path root, Cluster cluster) throws IOException, StoppedException {
         List<TsvInput.Row> first = input.sample(FIRST_READS);
         Cost[] costs = new Cost[2];

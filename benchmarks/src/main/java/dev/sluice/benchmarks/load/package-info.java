@@ -1,6 +1,6 @@
 /**
- * Large loads beside the limit of the machine and beside writing the same rows through the client, while others read and
- * write at a fixed rate.
+ * Benchmarks of large loads, checkpoints and scrubs, compared with baselines and run under fixed-rate client traffic. Start with {@link
+ * dev.sluice.benchmarks.load.LoadBenchmark}.
  */
 @NullMarked
 package dev.sluice.benchmarks.load;

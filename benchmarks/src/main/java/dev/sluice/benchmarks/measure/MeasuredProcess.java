@@ -9,22 +9,21 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What another process took from its start to its end. For Linux, and for one process at a time: CPU time is what the system
- * says of all children that have ended.
+ * The resource usage of a child process. Linux only. Run one process at a time, because CPU time is taken from the total of all terminated
+ * children.
  *
- * @param cpuSeconds with all its threads
- * @param othersProcessors that all other processes of the machine kept busy meanwhile
- * @param residentBytesMax its peak of resident memory, as the system keeps it; read every 10 ms, so that what it grew by in
- *     the last moments is missing
+ * @param cpuSeconds summed over all its threads
+ * @param othersProcessors the average number of CPUs that other processes kept busy during the run
+ * @param residentBytesMax the peak RSS reported by the kernel; sampled every 10 ms, so growth just before exit is missed
  */
 public record MeasuredProcess(double seconds, double cpuSeconds, double othersProcessors, long residentBytesMax) {
     private static final long INTERVAL_MS = 10;
     private static final int LINES_SHOWN_MAX = 30;
 
     /**
-     * Runs the command to its end.
+     * Runs the command and waits for it to exit.
      *
-     * @param log gets all that it prints; an end with another code than 0 is an {@link IOException} with the end of that
+     * @param log receives the output; a nonzero exit code throws an {@link IOException} that includes the log's tail
      */
     public static MeasuredProcess run(List<String> command, Path directory, Path log, StopSignal stop)
             throws IOException, StoppedException {

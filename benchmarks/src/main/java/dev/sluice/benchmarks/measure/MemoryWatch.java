@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * The most memory that this process uses while this is open, looked at every 20 ms: the heap with the garbage in it, and
- * what is resident (Linux only).
- */
+/** Tracks this process's peak heap usage (including garbage) and peak RSS (Linux only) until closed, sampling every 20 ms. */
 public final class MemoryWatch implements AutoCloseable {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String RESIDENT = "VmRSS:";
@@ -23,18 +20,18 @@ public final class MemoryWatch implements AutoCloseable {
     private volatile long heapBytesMax;
     private volatile long residentBytesMax;
 
-    /** Begins to look. */
+    /** Starts sampling. */
     public MemoryWatch() {
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** Most bytes of the heap that were in use. */
+    /** Returns the peak heap usage. */
     public long heapBytesMax() {
         return heapBytesMax;
     }
 
-    /** Most bytes that were resident; 0 where that is not known. */
+    /** Returns the peak RSS, or 0 if unknown. */
     public long residentBytesMax() {
         return residentBytesMax;
     }
@@ -54,12 +51,12 @@ public final class MemoryWatch implements AutoCloseable {
         }
     }
 
-    /** The most that was resident of that process since it began; 0 if it has ended (Linux only). */
+    /** Returns a process's peak RSS since it started, or 0 if it has exited (Linux only). */
     static long peakResidentBytes(long pid) {
         try {
             return bytes(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), PEAK_RESIDENT);
         } catch (IOException e) {
-            // It ended before, or meanwhile.
+            // The process has exited.
             return 0;
         }
     }
@@ -75,7 +72,7 @@ public final class MemoryWatch implements AutoCloseable {
         }
     }
 
-    /** Of the line that begins with the name, such as {@code VmRSS:     1234 kB}; 0 if there is none. */
+    /** Returns the bytes in the named line, such as {@code VmRSS:     1234 kB}, or 0 if there is no such line. */
     static long bytes(List<String> lines, String name) {
         return lines.stream()
                 .filter(line -> line.startsWith(name))

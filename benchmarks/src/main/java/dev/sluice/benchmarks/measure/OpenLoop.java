@@ -6,14 +6,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
 
 /**
- * Operations at a fixed rate, whether the ones before have ended or not. Latency counts from when an operation was to begin,
- * so that one that had to wait because the system, or this generator, was late is as slow as a user would have found it (no
- * coordinated omission). The generator sleeps between operations, at least 50 µs at a time, and is that much late at times. It
- * also waits while {@link #UNDERWAY_MAX} operations have not ended, which counts as latency of those that come after: a
- * system that cannot keep up shows it in the figures instead of filling the memory of the generator.
+ * An open-loop load generator that starts operations at a fixed rate, regardless of completions. Latency is measured from the scheduled
+ * start, which avoids coordinated omission: delays of the system or the generator count as a user would see them. The generator sleeps at
+ * least 50 µs at a time, so it can be that late. It also blocks while {@link #UNDERWAY_MAX} operations are in flight, so that overload
+ * shows up as latency instead of exhausting the generator's memory.
  */
 public final class OpenLoop {
-    /** Operations that may be underway at a time. */
+    /** The maximum number of operations in flight. */
     static final int UNDERWAY_MAX = 50_000;
 
     private static final long SLEEP_NANOS_MIN = TimeUnit.MICROSECONDS.toNanos(50);
@@ -21,44 +20,44 @@ public final class OpenLoop {
 
     private final AtomicLong ended = new AtomicLong();
 
-    /** Begins one operation. */
+    /** An asynchronous operation. */
     public interface Operation {
-        /** Begins the next operation; {@code done} hears once of its end, perhaps inside this call. */
+        /** Starts the operation. {@code done} is called once on completion, possibly before this method returns. */
         void begin(Done done);
     }
 
-    /** Hears once of the end of an operation. */
+    /** A completion callback, called once per operation. */
     public interface Done {
         /**
-         * The operation has ended.
+         * Reports completion.
          *
-         * @param ok false if it failed, or its result was wrong
+         * @param ok false if the operation failed or returned a wrong result
          */
         void done(boolean ok);
     }
 
-    /** Hears of the end of every operation, on any thread. */
+    /** Receives every completion, on any thread. */
     public interface Recorder {
         /**
-         * An operation has ended.
+         * Records a completed operation.
          *
-         * @param intendedNanos when it was to begin, by {@link System#nanoTime}
+         * @param intendedNanos the scheduled start, from {@link System#nanoTime}
          */
         void record(long intendedNanos, long endedNanos, boolean ok);
     }
 
     /**
-     * What a run came to.
+     * The result of a run.
      *
-     * @param perSecond operations that ended
-     * @param unended operations that did not end within 15 s of waiting for them; the recorder hears nothing of them
+     * @param perSecond completed operations per second
+     * @param unended operations still incomplete after a 15 s wait; the recorder has not seen them
      */
     public record Result(double perSecond, long unended) {}
 
     /**
-     * Begins operations in the caller's thread, then waits for the last ones.
+     * Starts operations on the calling thread, then waits for the outstanding ones.
      *
-     * @param goesOn whether the operation that is to begin at that time, by {@link System#nanoTime}, still does
+     * @param goesOn given the next scheduled {@link System#nanoTime}, returns false to end the run
      */
     public Result run(Operation operation, double perSecond, LongPredicate goesOn, Recorder recorder) {
         long interval = Math.max(1, Math.round(1e9 / perSecond));
@@ -81,7 +80,7 @@ public final class OpenLoop {
         return new Result(ended.get() / seconds, begun - ended.get());
     }
 
-    /** Waits for the end of so many operations; false if that takes more than {@link #END_NANOS_MAX}. */
+    /** Waits until that many operations have completed. Returns false after {@link #END_NANOS_MAX}. */
     private boolean awaitEnded(long operations) {
         if (ended.get() >= operations) {
             return true;

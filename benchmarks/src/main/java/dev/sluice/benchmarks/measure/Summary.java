@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The median of what several rounds gave, with the least and the most. */
+/** The median, minimum and maximum of several rounds. */
 public record Summary(double median, double least, double most) {
-    /** Of at least one round. */
+    /** Summarizes a non-empty list of values. */
     public static Summary of(List<Double> rounds) {
         List<Double> sorted = rounds.stream().sorted().toList();
         int middle = sorted.size() / 2;
@@ -15,7 +15,7 @@ public record Summary(double median, double least, double most) {
         return new Summary(median, sorted.get(0), sorted.get(sorted.size() - 1));
     }
 
-    /** Its three figures by name. */
+    /** Returns the three values as JSON fields. */
     public Map<String, Object> json() {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("median", median);
@@ -24,7 +24,7 @@ public record Summary(double median, double least, double most) {
         return json;
     }
 
-    /** As {@code median (least-most)}, without decimals from 100 on. */
+    /** Formats as {@code median (min-max)}, without decimals if the maximum is 100 or more. */
     @Override
     public String toString() {
         String format = most >= 100 ? "%,.0f (%,.0f-%,.0f)" : "%.2f (%.2f-%.2f)";

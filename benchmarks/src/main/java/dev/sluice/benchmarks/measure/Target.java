@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What is to be reached, and whether a run did.
+ * A performance target and whether a run met it.
  *
- * @param what the target with what was found, as a sentence
+ * @param what a sentence that states the target and the measured value
  */
 public record Target(String what, double found, boolean reached) {
-    /** As a line of a report. */
+    /** Formats the target as a report line. */
     @Override
     public String toString() {
         return (reached ? "reached:     " : "not reached: ") + what;
     }
 
-    /** All of them, for a machine. */
+    /** Converts the targets to JSON objects. */
     public static List<Map<String, Object>> json(List<Target> targets) {
         List<Map<String, Object>> json = new ArrayList<>();
         for (Target target : targets) {

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Memory that a virtual machine really has, for work that is measured. Such a machine may hand free memory back to its host within
- * seconds, and touching it again costs several times what writing the same bytes to the disk does: so it would count what ran before.
+ * Pre-faults memory before a measurement. A virtual machine may return free memory to its host within seconds, and faulting it back in
+ * costs several times as much as writing the same bytes to disk. Results would then depend on what ran before.
  *
- * <p>Files fill the page cache before the work begins. While it runs they are deleted a little ahead of it, and the system gives away
- * first what became free last.
+ * <p>This class fills the page cache with files before the work starts, and deletes them just ahead of the work's demand. The kernel reuses
+ * the most recently freed pages first.
  */
 public final class WarmMemory implements AutoCloseable {
     private static final int FILE_BYTES = 32 << 20;
@@ -35,10 +35,10 @@ public final class WarmMemory implements AutoCloseable {
     private volatile boolean isOver;
 
     /**
-     * Fills the memory. Does nothing where the system does not say how much is free.
+     * Fills the page cache. Does nothing if the system does not report free memory.
      *
-     * @param directory for files, on the disk that the work writes to; it must not exist, and is gone afterwards
-     * @param bytes that the work will touch
+     * @param directory a scratch directory on the disk that the work writes to; it must not exist, and is deleted on close
+     * @param bytes the amount of memory that the work will touch
      */
     public WarmMemory(Path directory, long bytes) throws IOException {
         this.directory = Files.createDirectories(directory);
@@ -50,13 +50,13 @@ public final class WarmMemory implements AutoCloseable {
                 for (int written = 0; written < FILE_BYTES; written += BUFFER_BYTES) {
                     out.write(buffer.clear());
                 }
-                // What has to be written first cannot be given away at once.
+                // Dirty pages cannot be reused immediately.
                 out.force(false);
             }
         }
     }
 
-    /** The work begins right behind this. */
+    /** Starts releasing memory. Call it immediately before the measured work. */
     public void start() throws IOException {
         if (!files.isEmpty()) {
             freeBytesMin = freeBytes() + AHEAD_BYTES;
@@ -66,7 +66,7 @@ public final class WarmMemory implements AutoCloseable {
         thread.start();
     }
 
-    /** What this took of the processor since the start: it is not the work's. */
+    /** Returns the CPU time of the release thread, to be subtracted from the measurement. */
     public long cpuNanos() {
         return cpuNanos;
     }

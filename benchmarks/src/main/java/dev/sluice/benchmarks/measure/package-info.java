@@ -1,4 +1,4 @@
-/** What benchmarks measure with: operations at a fixed rate, their latencies, processor time and memory of this process. */
+/** Load generation and CPU and memory measurement for benchmarks. Start with {@link dev.sluice.benchmarks.measure.OpenLoop}. */
 @NullMarked
 package dev.sluice.benchmarks.measure;
 

@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Journal, state and images of one meta server, without what else it does. */
+/** A minimal meta server that has only the journal, the state and meta images. */
 final class BenchedMember implements AutoCloseable {
     private static final long FIRST_ELECTION_MS = 100;
     private static final long ELECTION_MS = 1_000;
@@ -26,7 +26,7 @@ final class BenchedMember implements AutoCloseable {
     private final ImageStore images;
     private final MetaLeader leader;
 
-    /** Opens what lies in the directory, and joins the group. */
+    /** Opens the data in the directory and joins the group. */
     BenchedMember(Path directory, int self, List<RatisOptions.Member> members) {
         loop = new ThreadEventLoop("benched-" + self);
         images = new ImageStore(new LocalFileSystem(), directory.resolve("images"), new Rests());
@@ -48,12 +48,12 @@ final class BenchedMember implements AutoCloseable {
         return leader;
     }
 
-    /** Has a record committed. */
+    /** Submits a record for commit. */
     CompletableFuture<Boolean> submit(MetaRecord record) {
         return leader.submit((state, wallMs) -> Decision.record(true, record));
     }
 
-    /** Writes an image of the state as it is. */
+    /** Writes a meta image of the current state. */
     void writeImage() throws IOException {
         CompletableFuture<JournalPosition> position = new CompletableFuture<>();
         CompletableFuture<MetaState> state = new CompletableFuture<>();
@@ -64,7 +64,7 @@ final class BenchedMember implements AutoCloseable {
         images.write(position.join().term(), position.join().index(), state.join());
     }
 
-    /** Lets go of the journal before the older of two images, once something else was committed since the newer. */
+    /** Truncates the journal before the older of two images. Requires a commit after the newer image. */
     void releaseJournal() {
         if (images.images().size() > 1) {
             leader.releaseJournal(images.images().get(1).index());

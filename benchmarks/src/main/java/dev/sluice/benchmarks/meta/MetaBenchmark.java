@@ -115,7 +115,7 @@ public final class MetaBenchmark implements Callable<Integer> {
         return 0;
     }
 
-    /** A cluster with one app of so many partitions on 200 servers. */
+    /** Returns records that create one app with {@code count} partitions on 200 servers. */
     private static List<MetaRecord> records(int count) {
         List<MetaRecord> records = new ArrayList<>();
         records.add(new ClusterCreated("benchmark", 1, FunctionLevel.STEADY));
@@ -155,7 +155,7 @@ public final class MetaBenchmark implements Callable<Integer> {
                 grownMib <= HEAP_MIB_MAX));
     }
 
-    /** By how much more lives on the heap at most while the work is done. */
+    /** Returns the peak growth of the live heap, in MiB, while the work runs. */
     private static double grownMib(Runnable work) {
         long before = liveBytes();
         CompletableFuture<Void> done = CompletableFuture.runAsync(work);
@@ -163,7 +163,7 @@ public final class MetaBenchmark implements Callable<Integer> {
         while (!done.isDone()) {
             long startedNanos = System.nanoTime();
             most = Math.max(most, liveBytes());
-            // Nothing else runs during a collection: the work gets as much time as that took.
+            // A full GC pauses the work, so let it run for as long as the GC took.
             LockSupport.parkNanos(System.nanoTime() - startedNanos);
         }
         done.join();
@@ -240,7 +240,7 @@ public final class MetaBenchmark implements Callable<Integer> {
         }
     }
 
-    /** The 99th percentile in ms, from the moment at which each change was due. */
+    /** Submits changes at a fixed rate and returns their p99 latency in ms, measured from the scheduled time. */
     private static double changes(BenchedMember leader, int seconds) {
         ConcurrentHistogram nanos = new ConcurrentHistogram(3);
         List<CompletableFuture<?>> all = new ArrayList<>();
@@ -302,7 +302,7 @@ public final class MetaBenchmark implements Callable<Integer> {
                 ratio <= RESTART_MAX));
     }
 
-    /** Makes a cluster, changes an env until so much journal was written, and ends with the env as it is in a new one. */
+    /** Ages a cluster by changing an env until the journal has seen {@code megabytes}, then resets the env to a fixed value. */
     private static void live(Path directory, List<RatisOptions.Member> members, int megabytes) throws IOException {
         try (BenchedMember member = new BenchedMember(directory, 0, members)) {
             awaitLeader(List.of(member));

@@ -1,4 +1,4 @@
-/** What images of the meta state cost, and what they save. */
+/** Measures the cost of meta images and the restart time. Start with {@link dev.sluice.benchmarks.meta.MetaBenchmark}. */
 @NullMarked
 package dev.sluice.benchmarks.meta;
 

@@ -56,7 +56,7 @@ public final class TlsBenchmark implements Callable<Integer> {
             description = "Rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    /** Something to measure: so many times what one run does. */
+    /** An operation to measure, repeated {@code count} times per round. */
     private record Case(String name, int count, Run run) {}
 
     private interface Run {
@@ -90,7 +90,7 @@ public final class TlsBenchmark implements Callable<Integer> {
                     for (int round = -1; round < rounds; round++) {
                         double plain = measure(each, io, server.address(), null);
                         double encrypted = measure(each, io, server.address(), tls);
-                        if (round >= 0) { // the first only warms up
+                        if (round >= 0) { // the first round is warm-up
                             without.add(plain);
                             with.add(encrypted);
                         }

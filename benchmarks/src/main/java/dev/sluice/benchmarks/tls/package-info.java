@@ -1,4 +1,4 @@
-/** What TLS costs. */
+/** Measures the CPU overhead of TLS. Start with {@link dev.sluice.benchmarks.tls.TlsBenchmark}. */
 @NullMarked
 package dev.sluice.benchmarks.tls;
 
