@@ -24,7 +24,7 @@ import java.nio.file.FileStore;
 import java.util.Random;
 import java.util.Set;
 
-/** The directions in which modules and packages may know each other, and what the pure cores may not do. */
+/** Enforces the allowed dependencies between modules and packages, and keeps the pure state machines free of side effects. */
 @AnalyzeClasses(packages = "dev.sluice", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     private static final String[] PURE_CORES = {
@@ -110,7 +110,7 @@ final class ArchitectureTest {
                     "dev.sluice.client",
                     "dev.sluice.shell"));
 
-    /** What a load should do is decided in the pure cores: a driver that asks for its phase decides too. */
+    /** Load decisions belong in the pure state machines. A driver that inspects the phase would be making decisions too. */
     @ArchTest
     static final ArchRule THE_DRIVER_OF_LOADS_KNOWS_NO_PHASE = noClasses()
             .that()
@@ -233,7 +233,7 @@ final class ArchitectureTest {
                             "org.rocksdb..",
                             "org.apache.ratis..",
                             "dev.sluice.common.rpc..")
-                    // JSON in memory announces an IOException that never comes; Wire only turns one value into another.
+                    // In-memory JSON parsing declares IOException but does no I/O; Wire only converts values.
                     .and(not(JavaClass.Predicates.equivalentTo(IOException.class)))
                     .and(not(JavaClass.Predicates.equivalentTo(Wire.class))))
             .because("a pure core returns effects; its driver performs them");

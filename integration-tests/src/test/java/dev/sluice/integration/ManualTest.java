@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the manual names is there: classes, promises, task codes, and where its links lead. */
+/** Checks that the manual's class names, promises, task codes and links match the code. */
 final class ManualTest {
     private static final Path PROJECT = Path.of("..");
     private static final Path MANUAL = PROJECT.resolve("docs");
@@ -88,7 +88,7 @@ final class ManualTest {
         }
     }
 
-    /** As hosts of Markdown make them of headings. */
+    /** Returns the anchors that Markdown renderers generate from the page's headings. */
     private static List<String> anchors(Path page) throws IOException {
         return all(HEADING, Files.readString(page)).stream()
                 .map(heading -> heading.toLowerCase(Locale.ROOT)
@@ -109,7 +109,7 @@ final class ManualTest {
         return match.group(match.groupCount());
     }
 
-    /** Java files of all modules; what builds leave behind is not looked at. */
+    /** Returns the Java files of all modules, skipping build output. */
     private static List<Path> sources() throws IOException {
         List<Path> sources = new ArrayList<>();
         Files.walkFileTree(PROJECT, new SimpleFileVisitor<>() {

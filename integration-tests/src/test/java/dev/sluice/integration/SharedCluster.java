@@ -8,7 +8,7 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.Readiness;
 import java.io.IOException;
 
-/** Makes a cluster that several tests share healthy before each of them, whatever the previous test left behind. */
+/** Restores a shared cluster to a healthy state before each test, whatever the previous test left behind. */
 public final class SharedCluster {
     private static final int TIMEOUT_MS = 60_000;
 

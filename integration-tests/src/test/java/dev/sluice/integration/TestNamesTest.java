@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The test command finds tests by the names of their classes: one with another name would never run, and nobody would see. */
+/** Checks test class names. The build discovers tests by name, so a misnamed class would silently never run. */
 final class TestNamesTest {
     private static final Path PROJECT = Path.of("..");
     private static final Pattern SOURCE = Pattern.compile("/src/(test|contract)/java/.*\\.java$");
@@ -47,7 +47,7 @@ final class TestNamesTest {
         return file.getFileName().toString().endsWith("Test.java");
     }
 
-    /** Of all modules; what builds leave behind is not looked at. */
+    /** Returns the test sources of all modules, skipping build output. */
     private static Map<Path, String> testSources() throws IOException {
         Map<Path, String> sources = new TreeMap<>();
         Files.walkFileTree(PROJECT, new SimpleFileVisitor<>() {

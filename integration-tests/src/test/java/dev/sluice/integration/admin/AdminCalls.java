@@ -58,7 +58,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** The words of {@code admin-conformance.txt}: each a call over the socket, and its answer as text. */
+/** Executes the commands of {@code admin-conformance.txt} as RPCs and formats the responses as text. */
 final class AdminCalls {
     private static final int TIMEOUT_MS = 20_000;
 
@@ -70,7 +70,7 @@ final class AdminCalls {
         this.meta = meta;
     }
 
-    /** Makes the call that the words name, and says what was answered. */
+    /** Executes one command and returns the formatted response. */
     String run(List<String> words) {
         String first = words.size() > 1 ? words.get(1) : "";
         List<String> rest = words.subList(Math.min(2, words.size()), words.size());
@@ -122,7 +122,7 @@ final class AdminCalls {
         }
         CreateAppResponse reply = call(AdminRpcs.CREATE_APP, new CreateAppRequest(name, options));
         if (reply.getErr().name().equals("ERR_OK")) {
-            // Replicas come a little later, as the protocol says: what follows asks for them.
+            // Replicas are assigned asynchronously, and later commands depend on them.
             await().atMost(60, TimeUnit.SECONDS)
                     .until(() ->
                             call(AdminRpcs.QUERY_CONFIG, new QueryConfigRequest(name, List.of()))
@@ -291,7 +291,7 @@ final class AdminCalls {
         return reply.getErr().name() + " " + reply.getInfosSize();
     }
 
-    /** With the values that are the same on every run. */
+    /** Lists all keys, but only the values that are the same in every run. */
     private String cluster() {
         ClusterInfoResponse reply = call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest());
         List<String> shown = new ArrayList<>();

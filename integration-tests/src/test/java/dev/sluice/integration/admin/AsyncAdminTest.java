@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Administration whose steps follow each other on the threads of the client, against a whole cluster. */
+/** Tests chained calls of the asynchronous admin client against a running cluster. */
 @Timeout(180)
 class AsyncAdminTest {
     @TempDir
@@ -107,7 +107,7 @@ class AsyncAdminTest {
     void oneServerIsAskedForItsReplicasTheirAppsAndHowFarOneIs() {
         int appId = ClientException.await(admin.createApp("asked", 2, 1, Map.of("default_ttl", "5"), true)
                 .thenCompose(id -> admin.awaitHealthy("asked", 60_000).thenApply(healthy -> id)));
-        // A partition that takes a row has a primary that says so, which the leader's record alone does not mean.
+        // A successful write proves that the primary is serving; the meta leader's record alone does not.
         for (int hashKey = 0; hashKey < 16; hashKey++) {
             ClientException.await(client.table("asked").put(bytes("hash" + hashKey), bytes("sort"), bytes("value")));
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** {@code sluice doctor} beside a cluster: nothing to do, then a server that is gone. */
+/** Runs {@code sluice doctor} against a healthy cluster, and again after stopping a server. */
 @Timeout(120)
 final class DoctorTest {
     @TempDir

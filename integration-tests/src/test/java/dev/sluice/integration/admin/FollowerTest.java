@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a meta server says that does not lead: where the leader is, by RPC and over HTTP. */
+/** Tests that a meta follower redirects RPC and HTTP requests to the leader. */
 @Timeout(180)
 class FollowerTest {
     private static final Gpid NO_PARTITION = new Gpid(0, 0);

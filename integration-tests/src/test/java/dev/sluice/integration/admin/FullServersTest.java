@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** An app whose replicas fit nowhere: everywhere it is said that it is not served, and by whom and why. */
+/** Tests that every interface reports an app as unserved, with server and reason, when no disk has space for its replicas. */
 class FullServersTest {
     @TempDir
     private Path directory;

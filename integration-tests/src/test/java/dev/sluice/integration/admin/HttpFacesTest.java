@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What meta and replica servers answer over HTTP on the ports of their RPCs. */
+/** Tests the HTTP endpoints that meta and replica servers serve on their RPC ports. */
 @Timeout(120)
 class HttpFacesTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -102,7 +102,7 @@ class HttpFacesTest {
                 .isEqualTo("4");
     }
 
-    /** The newer shell asks for JSON, the older tools for counters of each replica. */
+    /** The newer Pegasus shell requests JSON metrics; older tools request per-replica counters. */
     @Test
     void toolsOfPegasusSeeWhatIsReadAndWritten() throws Exception {
         byte[] key = "k".getBytes(StandardCharsets.UTF_8);
@@ -285,7 +285,7 @@ class HttpFacesTest {
 
     @Test
     void aDailyCompactionIsAskedForByEnvs() throws Exception {
-        client.admin().setAppEnvs("orders", Map.of("manual_compact.disabled", "true")); // whatever time it is
+        client.admin().setAppEnvs("orders", Map.of("manual_compact.disabled", "true")); // none may start
         try {
             askForDailyCompactions();
         } finally {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator compacts an app of a whole cluster. */
+/** Tests manual compaction of an app on a running cluster. */
 @Timeout(300)
 class ManualCompactionTest {
     private static final int PARTITIONS = 2;
@@ -126,7 +126,7 @@ class ManualCompactionTest {
         writes.forEach(CompletableFuture::join);
     }
 
-    /** Until all that was written is in files. */
+    /** Waits until all writes are flushed to SST files. */
     private static void flush(AdminClient admin, OneboxLayout layout, int appId) {
         for (HostPort server : layout.replicaServers()) {
             await().atMost(PATIENCE).until(() -> {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The alert rules and the dashboard of the package ask for meters that servers have. */
+/** Checks that the packaged alert rules and dashboard use only metrics that the servers export. */
 @Timeout(120)
 class MonitoringFilesTest {
     private static final Path FILES =
@@ -41,7 +41,7 @@ class MonitoringFilesTest {
     private static final Pattern FUNCTION_OR_WORD = Pattern.compile("\\b\\w+(?= *\\()|\\b(and|or)\\b");
 
     private static final Pattern NAME = Pattern.compile("[a-z]\\w+");
-    /** Prometheus has it of whatever it scrapes. */
+    /** Prometheus generates this metric for every scrape target. */
     private static final String OF_PROMETHEUS = "up";
 
     @TempDir
@@ -75,7 +75,7 @@ class MonitoringFilesTest {
         assertThat(names).hasSizeGreaterThan(20).isSubsetOf(meters());
     }
 
-    /** Of a cluster with an app that has a schedule. */
+    /** Returns the metric names of a cluster in which an app has a checkpoint schedule. */
     private Set<String> meters() throws Exception {
         Set<String> meters = new TreeSet<>();
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1);

@@ -13,7 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Sends any task code with an empty request, and reads of the answer what every client reads first. */
+/** Sends any task code with an empty request, and decodes the response's header and first field. */
 final class RawRpc {
     private static final int SILENCE_MS = 500;
     private static final int TIMEOUT_MS = 10_000;
@@ -25,15 +25,14 @@ final class RawRpc {
     private RawRpc() {}
 
     /**
-     * What was answered.
+     * A response.
      *
-     * @param header error of the frame
-     * @param first the first field of the result as text: an error name or a number; the text of a remote command; empty
-     *     if there is no result
+     * @param header the frame's error code
+     * @param first the result's first field as text: an error name, a number, or a remote command's output; empty if there is no result
      */
     record Answer(String name, String header, String first) {}
 
-    /** Empty if there is no answer; a call of another code behind it shows that the connection lives. */
+    /** Returns empty if the server does not respond. A second call with another code proves that the connection is alive. */
     static Optional<Answer> call(HostPort server, String code, Gpid gpid) throws IOException {
         try (Socket socket = new Socket(server.host(), server.port())) {
             socket.setSoTimeout(TIMEOUT_MS);

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** The administration commands of the shell against a whole cluster, as text and as JSON. */
+/** Tests the shell's admin commands against a running cluster, with text and JSON output. */
 @Timeout(180)
 class ShellAdminTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -1,4 +1,4 @@
-/** What the servers of a whole cluster answer to administration calls and to HTTP. */
+/** Tests of the admin RPCs and HTTP endpoints. Start with {@link dev.sluice.integration.admin.AdminConformanceTest}. */
 @NullMarked
 package dev.sluice.integration.admin;
 

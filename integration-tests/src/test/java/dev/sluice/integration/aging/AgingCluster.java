@@ -29,7 +29,7 @@ final class AgingCluster implements AutoCloseable {
     private static final ClientOptions CLIENT =
             ClientOptions.DEFAULTS.withTimeoutMs(60_000).withAdminTimeoutMs(60_000);
 
-    /** Only what counts bytes or monotonic time is shrunk. What follows the wall clock keeps its shipped value. */
+    /** Only size and monotonic-time thresholds are lowered. Options based on the wall clock keep their shipped values. */
     private static final Map<String, String> META_THRESHOLDS = Map.of("meta_server.checkpoint_journal_mb", "0");
 
     private static final Map<String, String> REPLICA_THRESHOLDS = Map.of(
@@ -93,7 +93,7 @@ final class AgingCluster implements AutoCloseable {
         Readiness.await(client, SERVERS, (int) PATIENCE.toMillis(), this::requireRunning);
     }
 
-    /** Waits for a condition, and gives up at once if a server has ended by itself. */
+    /** Returns a wait that fails immediately if a server exits unexpectedly. */
     ConditionFactory eventually(String what) {
         return await("day " + clock.day() + ": " + what)
                 .atMost(PATIENCE)

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** What happens to the servers over the months. To add an operation, add it to {@link #all}. */
+/** The faults and maintenance operations injected over the simulated months. Add new ones to {@link #all}. */
 final class Incidents {
     private final AgingCluster cluster;
     private final ModeledApp recalled;

@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Real servers live through 90 days of loads, writes and {@link Incidents}. All replicas must always equal a plain map. At the end
- * all periodic work must have run three times, and nothing may have piled up. A failed run keeps its directory, with all logs.
+ * Runs real servers through 90 simulated days of loads, writes and {@link Incidents}. All replicas must always match a model. By the end
+ * all periodic work must have run three times and no garbage may have accumulated. A failed run keeps its logs.
  */
 @Tag("long")
 final class OldClusterTest {

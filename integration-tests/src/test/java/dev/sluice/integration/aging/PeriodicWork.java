@@ -19,12 +19,12 @@ final class PeriodicWork {
         traces.forEach(runsOf(work)::add);
     }
 
-    /** For work that deletes: a look that misses something which the previous look found counts as one run. */
+    /** Counts a deleting task: one run for each observation that lacks an item from the previous observation. */
     void countRemovals(String work, Collection<?> remaining) {
         countRemovals(work, work, remaining);
     }
 
-    /** The same on one server. What is lost with a replaced disk does not count as deleted. */
+    /** Counts a deleting task on one server. Items lost with a replaced disk do not count. */
     void countRemovals(String work, Server server, Collection<?> remaining) {
         String named = work + " of " + server;
         countRemovals(named, named + " on disk " + server.disk(), remaining);

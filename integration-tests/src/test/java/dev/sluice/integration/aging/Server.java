@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A server process that runs from the shipped configuration file, whose relative data directory lies in its working directory. */
+/** A server process that uses the shipped configuration file, with its data directory under its working directory. */
 final class Server {
     private final String kind;
     private final HostPort address;

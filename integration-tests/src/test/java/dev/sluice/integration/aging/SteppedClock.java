@@ -68,7 +68,7 @@ final class SteppedClock {
         return day;
     }
 
-    /** The day on which a time of the servers lies. */
+    /** Returns the simulated day of a server timestamp. */
     int dayOf(long unixSeconds) {
         return (int) ((unixSeconds - startSeconds) / DAY_SECONDS);
     }

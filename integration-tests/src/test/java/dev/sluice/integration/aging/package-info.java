@@ -1,4 +1,4 @@
-/** A cluster of real processes that is made months old by stepping its clocks. */
+/** Ages a real cluster by months by stepping its clocks. Start with {@link dev.sluice.integration.aging.OldClusterTest}. */
 @NullMarked
 package dev.sluice.integration.aging;
 

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
-/** Where an app's partitions are, as the meta server said once. */
+/** A snapshot of an app's partition placement, as reported by the meta server. */
 record AppPlace(int appId, List<PartitionConfiguration> partitions) implements Desk.Place {
     static AppPlace of(SluiceClient client, String app) {
         QueryConfigResponse routing = client.admin().queryConfig(app);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every line of the tables, in both header versions, against three replica servers. */
+/** Runs every case of the conformance tables, in both header versions, against three replica servers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConformanceTest {
     private static final int REPLICA_SERVERS = 3;
@@ -65,7 +65,7 @@ class ConformanceTest {
             connections.put(server, new RawConnection(server));
         }
         for (AppPlace place : apps.values()) {
-            // Healthy is what the meta server says; each primary says it too once it can be wiped.
+            // The meta server's view is not enough; a successful wipe proves that each primary is serving.
             await().atMost(30, TimeUnit.SECONDS)
                     .ignoreExceptions()
                     .untilAsserted(() -> new Desk(1, place, connections).wipe());
@@ -162,7 +162,7 @@ class ConformanceTest {
             return;
         }
         client.admin().clearAppEnvs(app, "");
-        // The envs of a case reach the replicas by directive: the next case begins once they are gone.
+        // Env changes reach replicas asynchronously, so wait for them before the next case.
         Operation probe = new Operation(List.of("put", "probe:s", "v", "@silent"));
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() -> assertThat(desk.perform(probe)).contains("error=0"));
@@ -187,7 +187,7 @@ class ConformanceTest {
                 .isEmpty();
     }
 
-    // The same word, or a number within name=from..to.
+    // Matches an identical word, or a number within the range name=from..to.
     private static boolean fits(String expected, String said) {
         int dots = expected.indexOf("..");
         int equals = expected.indexOf('=');

@@ -1,6 +1,6 @@
 package dev.sluice.integration.conformance;
 
-/** The partition hash as the document gives it, bit by bit: slow, and no table to get wrong. */
+/** A bitwise reference implementation of the specified partition hash: slow, but with no lookup table to get wrong. */
 final class Crc64 {
     private static final long POLYNOMIAL = 0x9a6c9329ac4bc9b5L;
 

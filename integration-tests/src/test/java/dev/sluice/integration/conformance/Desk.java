@@ -50,7 +50,7 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.protocol.TType;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the requests of a table and puts their replies into words. */
+/** Executes the requests of a conformance table and formats the replies in the table's notation. */
 final class Desk {
     private static final int WAIT_MS = 10_000;
     private static final int SILENCE_MS = 400;
@@ -63,7 +63,7 @@ final class Desk {
     private long lastContext;
     private long contextBefore;
 
-    /** Where an app's partitions are. */
+    /** The placement of an app's partitions. */
     interface Place {
         Gpid gpid(int partitionIndex);
 
@@ -80,7 +80,7 @@ final class Desk {
         this.connections = connections;
     }
 
-    /** What came back, as words; always with {@code silence}, the header error, or the fields of the reply. */
+    /** Executes a request and returns {@code silence}, the header error, or the fields of the reply. */
     List<String> perform(Operation op) throws Exception {
         return switch (op.verb()) {
             case "put" -> write(op, "PUT", key(op), put(op), new UpdateResponse());
@@ -105,7 +105,7 @@ final class Desk {
         };
     }
 
-    /** Removes every row of the app that can be seen, and what was written here: it may have expired. */
+    /** Deletes all visible rows of the app, and all rows written through this object, which may have expired. */
     void wipe() throws Exception {
         for (Map.Entry<Blob, List<Blob>> rows : byHashKey(written).entrySet()) {
             byte[] hashKey = rows.getKey().bytes();
@@ -156,7 +156,7 @@ final class Desk {
             byte[] key = sortKey.bytes();
             byte[] stored = new byte[2 + key.length];
             System.arraycopy(key, 0, stored, 2, key.length);
-            // A row without a hash key that came by multi_put does not lie where its stored key says.
+            // multi_put places a row with an empty hash key in a different partition than its stored key implies.
             if (!send(at, "REMOVE", 0, Blob.of(stored)).error().equals("ERR_OK")) {
                 send(at, "MULTI_REMOVE", 0, new MultiRemoveRequest().setSortKeys(List.of(sortKey)))
                         .read(new MultiRemoveResponse());
@@ -174,12 +174,12 @@ final class Desk {
         return Operation.storedKey(op.positional(0));
     }
 
-    /** The stored key of a hash key alone: what its partition goes by is its hash, also if it is empty. */
+    /** Returns the bare hash key. Multi-row requests are routed by its hash, even if it is empty. */
     private static byte[] hash(Operation op) {
         return op.bytes(0);
     }
 
-    /** Writes a row and asks what it has to live: the reply to the second, if there was one to the first. */
+    /** Writes a row and returns the reply to a TTL query for it, or the write's reply if the write failed. */
     private List<String> putAndTtl(Operation op) throws Exception {
         List<String> written = write(op, "PUT", key(op), put(op), new UpdateResponse());
         return written.contains("error=0") ? call(op, "TTL", key(op), Blob.of(key(op)), new TtlResponse()) : written;
@@ -421,7 +421,7 @@ final class Desk {
         return answer;
     }
 
-    /** {@code @patch=from>to}: bytes that no client library writes, in place of others. */
+    /** Applies {@code @patch=from>to}, which substitutes hex bytes to produce messages that no client library would send. */
     private static byte[] patched(byte[] message, Operation op) {
         String patch = op.find("@patch");
         if (patch == null) {
@@ -558,7 +558,7 @@ final class Desk {
         }
     }
 
-    /** Every reply says where it comes from, errors as well. */
+    /** Checks the origin fields, which every reply must carry, including error replies. */
     private void address(Map<String, String> words, int appId, int partitionIndex, String server) {
         boolean right = appId == place.gpid(partitionIndex).appId()
                 && partitionIndex >= 0

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The worked examples of section 1.8, byte for byte: an app of id 2 with eight partitions is asked for {@code hash_key},
- * {@code sort_key}, which live in partition 5. Only the name of the server is another one.
+ * Replays the worked examples of section 1.8 byte for byte. They query {@code hash_key}, {@code sort_key} in partition 5 of app 2, which
+ * has eight partitions. Only the server address differs.
  */
 final class GoldenExchange {
     private static final String SERVER_THERE = "127.0.0.1:34801";
@@ -44,7 +44,7 @@ final class GoldenExchange {
         try (RawConnection connection = new RawConnection(primary)) {
             assertThat(exchange(connection, GET_V1)).as("example 5: absent").isEqualTo(named(ABSENT, primary));
 
-            // Header v0 as it stands in front of example 3, with the length of another body.
+            // The v0 header of example 3, with the body length adjusted.
             String put = GET_V0.substring(0, 96).replaceFirst("00000037", "0000004e") + PUT_BODY;
             connection.send(HexFormat.of().parseHex(put));
             Answer written = Objects.requireNonNull(connection.readAnswer(10_000));
@@ -56,7 +56,7 @@ final class GoldenExchange {
             assertThat(exchange(connection, GET_V0))
                     .as("example 3 in version 0")
                     .isEqualTo(named(FOUND, primary));
-            // Both at once, and a byte at a time.
+            // Two requests in one write, then one request a byte at a time.
             connection.send(HexFormat.of().parseHex(GET_V0 + GET_V0));
             assertThat(hex(connection.readFrame(10_000))).isEqualTo(named(FOUND, primary));
             assertThat(hex(connection.readFrame(10_000))).isEqualTo(named(FOUND, primary));

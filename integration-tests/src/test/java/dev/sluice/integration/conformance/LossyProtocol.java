@@ -6,7 +6,7 @@ import org.apache.thrift.protocol.TBinaryProtocol;
 import org.apache.thrift.protocol.TField;
 import org.apache.thrift.transport.TTransport;
 
-/** Writes some fields under a number that no reader knows, so that they are lost to it, also where they are required. */
+/** Writes random fields under an unknown field id, so that the reader drops them even if they are required. */
 final class LossyProtocol extends TBinaryProtocol {
     private static final short UNKNOWN = 0x7ffe;
 

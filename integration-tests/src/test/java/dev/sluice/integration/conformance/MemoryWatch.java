@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.internal.PlatformDependent;
 
-/** What this process holds more than when the watch began: at most outside the heap, and in the end in it. */
+/** Tracks this process's memory growth: the peak of direct memory, and the final heap usage. */
 final class MemoryWatch {
     private final long heapBytes = heapBytes();
     private final long directBytes = PlatformDependent.usedDirectMemory();
@@ -23,7 +23,7 @@ final class MemoryWatch {
         assertThat(heapBytes() - heapBytes).as("growth of the heap").isLessThanOrEqualTo(bytes);
     }
 
-    /** What is in use behind a full collection. */
+    /** Returns the heap usage after a full GC. */
     private static long heapBytes() {
         System.gc();
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();

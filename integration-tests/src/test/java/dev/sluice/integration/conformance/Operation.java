@@ -48,7 +48,7 @@ final class Operation {
         return Words.bytes(index < positional.size() ? positional.get(index) : "");
     }
 
-    /** Words that nobody asked for: misspelt, or of another verb. */
+    /** Returns the arguments that were never read, because they are misspelled or belong to another verb. */
     List<String> ignored() {
         List<String> ignored = new ArrayList<>(named.keySet());
         ignored.removeAll(askedFor);
@@ -88,7 +88,7 @@ final class Operation {
         return Words.elements(positional(index));
     }
 
-    /** Seconds of the clock of expiry: a number, or {@code now+100}, {@code now-1}. */
+    /** Parses an expiry timestamp in seconds: a number, or a relative time such as {@code now+100} or {@code now-1}. */
     int expiry(String name) {
         String text = find(name);
         return expiryOf(text == null ? "0" : text);
@@ -101,7 +101,7 @@ final class Operation {
                 : (int) Long.parseLong(text);
     }
 
-    /** The stored key of {@code hash:sort}, or raw bytes behind {@code raw:}. */
+    /** Returns the stored key for {@code hash:sort}, or the literal bytes after {@code raw:}. */
     static byte[] storedKey(String text) {
         if (text.startsWith("raw:")) {
             return Words.bytes(text.substring(4));

@@ -63,12 +63,11 @@ import org.apache.thrift.protocol.TType;
 import org.slf4j.LoggerFactory;
 
 /**
- * Throws broken requests of every code that servers know at running servers, as a client and as one that says it is a server
- * of the same cluster, while one connection to another app goes on working. {@code -Dsluice.seed=…} repeats a run, {@code
- * -Dsluice.fuzz.ms=…} makes it longer.
+ * Sends malformed requests of every task code to running servers, both as a client and as a peer server, and checks that a connection to
+ * another app keeps working. {@code -Dsluice.seed=…} repeats a run, and {@code -Dsluice.fuzz.ms=…} sets its duration.
  */
 final class ProtocolFuzz {
-    /** Sent and answered below the handlers, so that no table of codes has it. */
+    /** The handshake is handled by the transport layer, so no task code catalogue lists it. */
     private static final Rpc<Hello, HelloReply> HELLO = new Rpc<>("SLUICE_HELLO", Hello::new, HelloReply::new);
 
     private static final HostPort NO_SUCH_SERVER = new HostPort("127.0.0.9", 9);
@@ -86,8 +85,8 @@ final class ProtocolFuzz {
     private int next;
 
     /**
-     * @param app what happens to it does not matter
-     * @param steadyApp nothing happens to it
+     * @param app the app that is fuzzed and may be damaged
+     * @param steadyApp the app that must stay unaffected
      */
     ProtocolFuzz(AppPlace app, AppPlace steadyApp, List<HostPort> servers) {
         this.app = app;
@@ -189,7 +188,7 @@ final class ProtocolFuzz {
             }
             victim.send(bytes);
         } catch (SocketException e) {
-            // The server has closed it, as it may.
+            // The server is allowed to close the connection.
             victims.remove(server);
         }
     }
@@ -207,7 +206,7 @@ final class ProtocolFuzz {
         return bytes;
     }
 
-    /** Every code in turn: one of those that a handler goes far with, or one with anything in its fields. */
+    /** Builds a frame for the next task code: either a valid request that gets deep into the handler, or random fields. */
     private byte[] frame() throws TException {
         Rpc<?, ?> rpc = rpcs.get(next++ % rpcs.size());
         TBase<?, ?> sound = random.nextBoolean() ? soundRequests().get(rpc.taskCode()) : null;
@@ -229,7 +228,7 @@ final class ProtocolFuzz {
         return RawConnection.frame(head, message);
     }
 
-    /** Makes it speak of a partition and a server that are there, under a ballot that may be theirs. */
+    /** Points the request at an existing partition and server, with a plausible ballot. */
     @SuppressWarnings({"unchecked", "rawtypes"}) // Thrift's generics cannot be named for a message of any type
     private void aim(TBase<?, ?> request) {
         Map<TFieldIdEnum, FieldMetaData> fields = FieldMetaData.getStructMetaDataMap((Class) request.getClass());
@@ -248,7 +247,7 @@ final class ProtocolFuzz {
         }
     }
 
-    /** Of the primary, with decrees that a member may take. It removes rows only: a value that is none would damage the app. */
+    /** A plausible prepare from the primary. It only deletes rows, because a malformed value would corrupt the app. */
     private PrepareRequest prepare() {
         long first = 1L + random.nextInt(4);
         List<Mutation> mutations = new ArrayList<>();
@@ -267,7 +266,7 @@ final class ProtocolFuzz {
                 .setLastCommittedDecree(random.nextInt(10));
     }
 
-    /** Of a load that there may be. */
+    /** A request with a plausible load id. */
     private GroupLoadRequest groupLoad() {
         GroupLoadRequest request = (GroupLoadRequest) messages.filled(new GroupLoadRequest());
         request.getLoad().setLoadId(random.nextInt(10)).setMode(random.nextInt(4));

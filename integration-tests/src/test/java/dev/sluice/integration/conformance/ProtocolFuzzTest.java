@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In a cluster of its own: what is asked there is obeyed where it happens to make sense. */
+/** Uses a dedicated cluster, because random requests that happen to be valid are executed. */
 final class ProtocolFuzzTest {
     private static final int REPLICA_SERVERS = 3;
 
@@ -34,7 +34,7 @@ final class ProtocolFuzzTest {
 
     @BeforeEach
     void startCluster() throws IOException {
-        // A lease longer than a machine halts: then a primary that changes was changed by what was sent.
+        // The lease outlasts machine stalls, so any change of primary is caused by the fuzzed requests.
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICA_SERVERS)
                 .with(Map.of(
                         "meta_server.max_allowed_partition_count", "4",
@@ -59,7 +59,7 @@ final class ProtocolFuzzTest {
 
     @Test
     void brokenRequestsOfEveryCodeHarmNobodyElse() throws Exception {
-        // In this order: a number that happens to be an app's id is mostly a small one.
+        // Create the fuzzed app first, because random app ids are mostly small.
         AppPlace fuzzed = create("fuzz");
         AppPlace steady = create("steady");
         List<HostPort> servers = new ArrayList<>(onebox.layout().replicaServers());
@@ -75,7 +75,7 @@ final class ProtocolFuzzTest {
     private AppPlace create(String app) {
         client.admin().createApp(app, 1, REPLICA_SERVERS, Map.of(), true);
         client.admin().awaitHealthy(app, 60_000);
-        // A partition that takes a row has a primary that serves, which the leader's record alone does not mean.
+        // A successful write proves that the primary is serving; the meta leader's record alone does not.
         ClientException.await(client.table(app).put(new byte[] {'h'}, new byte[] {'s'}, new byte[] {'v'}));
         return AppPlace.of(client, app);
     }

@@ -22,7 +22,7 @@ import org.apache.thrift.transport.TMemoryInputTransport;
 import org.apache.thrift.transport.TTransport;
 import org.jspecify.annotations.Nullable;
 
-/** A socket to one server, and frames put together by hand. One request at a time. */
+/** A socket to one server that sends hand-built frames, one request at a time. */
 final class RawConnection implements AutoCloseable {
     private static final int MAGIC = 0x54484654;
     private static final int CONNECT_MS = 5_000;
@@ -39,18 +39,18 @@ final class RawConnection implements AutoCloseable {
         out = new DataOutputStream(socket.getOutputStream());
     }
 
-    /** What stands in front of a request. */
+    /** A request header. */
     record Head(int version, int appId, int partitionIndex, int timeoutMs, long partitionHash, boolean backup) {}
 
     /**
      * A reply.
      *
-     * @param name with its {@code _ACK}
-     * @param result null if the frame ends behind the envelope
+     * @param name the task code with its {@code _ACK} suffix
+     * @param result null if the frame ends after the envelope
      */
     @SuppressWarnings("ArrayRecordComponent") // only ever read from
     record Answer(String error, String name, int sequenceId, byte @Nullable [] result) {
-        /** Reads the struct in field 0; nothing may be left behind it. */
+        /** Reads the struct in field 0, and fails if any bytes follow it. */
         <R extends TBase<?, ?>> R read(R into) throws TException {
             byte[] bytes = result;
             if (bytes == null) {
@@ -76,7 +76,7 @@ final class RawConnection implements AutoCloseable {
         return message(taskCode, sequenceId, argumentType, argument, TBinaryProtocol::new);
     }
 
-    /** The same, written in a manner of one's own. */
+    /** Encodes a call's message with a custom protocol writer. */
     static byte[] message(
             String taskCode,
             int sequenceId,
@@ -132,7 +132,7 @@ final class RawConnection implements AutoCloseable {
         send(frame(head, patch.apply(message(taskCode, mine, argumentType, argument))));
         while (true) {
             Answer answer = readAnswer(waitMs);
-            // A reply that was given up before may still come.
+            // Skip late replies to requests that timed out.
             if (answer == null || answer.sequenceId() == mine) {
                 return answer;
             }

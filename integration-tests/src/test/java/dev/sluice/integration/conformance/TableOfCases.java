@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A table in the resources. A case begins with {@code # title}; each line below it is a request, {@code ->}, and what must
- * be in the reply; a request alone must succeed. {@code ~} in front: it is asked again until it holds.
+ * A conformance table from the test resources. A case starts with {@code # title}. Each line is a request, {@code ->}, and the expected
+ * reply fields; a request alone must succeed. A line that starts with {@code ~} is retried until it passes.
  */
 record TableOfCases(String file, List<Case> cases) {
     record Case(String title, List<Line> lines) {}

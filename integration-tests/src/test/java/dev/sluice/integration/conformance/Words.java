@@ -4,11 +4,11 @@ import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The words of a line of a table, and the bytes that they stand for. */
+/** Tokenizes the lines of a conformance table, and converts between its notation and bytes. */
 final class Words {
     private Words() {}
 
-    /** Splits at blanks, not inside of brackets. */
+    /** Splits at spaces outside brackets. */
     static List<String> of(String line) {
         return split(line.trim(), ' ');
     }
@@ -21,13 +21,13 @@ final class Words {
         return split(list.substring(1, list.length() - 1), ',');
     }
 
-    /** Before and behind the first colon; empty if there is none. */
+    /** Splits at the first colon. The second part is empty if there is no colon. */
     static String[] pair(String text) {
         int colon = text.indexOf(':');
         return colon < 0 ? new String[] {text, ""} : new String[] {text.substring(0, colon), text.substring(colon + 1)};
     }
 
-    /** {@code ''} is nothing, {@code \x0a} a byte, {@code a*1000} a thousand of them, {@code \s} a blank; all else stands for itself. */
+    /** Decodes text: {@code ''} is empty, {@code \x0a} a byte, {@code \s} a space, and {@code a*1000} a repetition. */
     static byte[] bytes(String text) {
         if (text.equals("''")) {
             return new byte[0];
@@ -57,7 +57,7 @@ final class Words {
         return bytes.toByteArray();
     }
 
-    /** Bytes as a table writes them. */
+    /** Formats bytes in the table's notation. */
     static String text(byte[] bytes) {
         StringBuilder text = new StringBuilder();
         for (byte b : bytes) {

@@ -1,6 +1,6 @@
 /**
- * What clients of the protocol see, row by row: the tables in the resources hold one line for each documented case, and are
- * run against a real cluster over its sockets. Frames are put together here by hand, not by the code under test.
+ * Protocol conformance tests. The resource tables have one line per documented case and run against a real cluster, using frames built
+ * without the code under test. Start with {@link dev.sluice.integration.conformance.ConformanceTest}.
  */
 @NullMarked
 package dev.sluice.integration.conformance;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every kind of file of a meta server with every kind of damage, on real Ratis journals. */
+/** Applies each kind of corruption to each kind of meta server file, on real Ratis journals. */
 @Tag("long")
 @SuppressWarnings("NullAway.Init") // start() sets the fields
 final class MetaDamageTest {
@@ -291,7 +291,7 @@ final class MetaDamageTest {
     /** Appends the first bytes of a 100-byte entry, followed by preallocated zeros. */
     private void tear(int member) throws IOException {
         Path segment = files(member, FileKind.OPEN_SEGMENT).get(0);
-        // A segment that was closed in order has no padding.
+        // A cleanly closed segment has no padding.
         byte[] content = Files.readAllBytes(segment);
         byte[] torn = Arrays.copyOf(content, content.length + 4096);
         System.arraycopy(new byte[] {100, 8, 1, 16, 9}, 0, torn, content.length, 5);

@@ -248,7 +248,7 @@ class ReplicaDamageTest {
                 .allMatch(partition -> secondaries(partition).size() == SERVERS - 1);
     }
 
-    /** The configuration alone may be from before the server's restart. */
+    /** Asks the server itself, because the partition configuration may predate its restart. */
     private static boolean hasAllReplicas(HostPort server, App app) {
         String answer = client.admin().remoteCommand(server, "replica.query-progress", List.of("" + app.id()));
         return answer.startsWith(app.partitions() + " processed");

@@ -1,4 +1,4 @@
-/** Damage to the files of real server processes. */
+/** Tests recovery from corrupt server files. Start with {@link dev.sluice.integration.damage.ReplicaDamageTest}. */
 @NullMarked
 package dev.sluice.integration.damage;
 

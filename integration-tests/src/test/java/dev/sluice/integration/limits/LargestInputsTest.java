@@ -75,8 +75,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * No request and no file ends a server: real processes with the default heap receive the largest inputs that the limits allow,
- * many at once. A server exits when it runs out of memory.
+ * Checks that no request or file crashes a server. Real processes with the default heap receive many concurrent inputs of the maximum
+ * allowed size. A server exits when it runs out of memory.
  */
 @Tag("long")
 @Timeout(300)

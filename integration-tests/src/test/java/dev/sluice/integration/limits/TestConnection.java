@@ -41,7 +41,7 @@ final class TestConnection implements AutoCloseable {
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
     }
 
-    /** Introduces this connection as a server of the cluster, whose id the first reply tells. */
+    /** Performs the peer handshake. The first attempt only obtains the cluster id. */
     void sayHello(HostPort as) throws IOException, TException {
         HelloReply reply = new HelloReply().setClusterId("");
         for (int i = 0; i < 2; i++) {
@@ -97,7 +97,7 @@ final class TestConnection implements AutoCloseable {
     private static TBinaryProtocol protocol(OutputStream target) throws TException {
         TIOStreamTransport transport = new TIOStreamTransport(target);
         return new TBinaryProtocol(transport) {
-            /** In parts, without a copy of the whole text. All texts of the test are ASCII. */
+            /** Writes in chunks to avoid copying the whole string. All test strings are ASCII. */
             @Override
             public void writeString(String text) throws TException {
                 writeI32(text.length());

@@ -1,4 +1,4 @@
-/** Sends the largest requests and files that the limits allow to real server processes. */
+/** Sends maximum-size inputs to real servers. Start with {@link dev.sluice.integration.limits.LargestInputsTest}. */
 @NullMarked
 package dev.sluice.integration.limits;
 

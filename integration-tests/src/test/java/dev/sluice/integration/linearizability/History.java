@@ -8,30 +8,30 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What clients did and heard, by key. Safe for use by several threads. */
+/** Records client operations and their results, by key. Thread-safe. */
 public final class History {
     private static final long STEPS_MAX = 1_000_000;
 
     private final Map<String, List<Operation>> byKey = new TreeMap<>();
 
-    /** Adds an operation that has ended, or of which nobody will hear. A read that was not answered says nothing. */
+    /** Adds an operation that completed or whose outcome is unknown. Unanswered reads carry no information and are dropped. */
     public synchronized void add(String key, Operation operation) {
         if (operation.isAnswered() || !(operation.kind() instanceof Get)) {
             byKey.computeIfAbsent(key, each -> new ArrayList<>()).add(operation);
         }
     }
 
-    /** How many operations there are. */
+    /** Returns the number of recorded operations. */
     public synchronized int size() {
         return byKey.values().stream().mapToInt(List::size).sum();
     }
 
-    /** Fails with the key and its operations unless all of them can be explained. */
+    /** Fails, printing the key and its operations, unless every key's history is proven linearizable. */
     public synchronized void requireLinearizable() {
         requireNone(Set.of(Verdict.NOT_LINEARIZABLE, Verdict.UNDECIDED));
     }
 
-    /** Fails with the key and its operations if those of one cannot be explained; not if that could not be found out. */
+    /** Fails if a key's history is proven not linearizable. Undecided histories pass. */
     public synchronized void requireNothingUnexplained() {
         requireNone(Set.of(Verdict.NOT_LINEARIZABLE));
     }

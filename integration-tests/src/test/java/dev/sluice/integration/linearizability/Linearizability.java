@@ -12,23 +12,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for an order of the operations on one key that explains all answers, in the manner of Wing and Gong, with Lowe's
- * memory of what was tried: a set of operations done and the value that they leave are visited once.
+ * Checks one key's history for linearizability with the Wing and Gong search and Lowe's memoization: each pair of linearized operation set
+ * and resulting value is visited once.
  */
 public final class Linearizability {
     private final List<Operation> operations;
     private final long stepsMax;
     private final Set<Visited> visited = new HashSet<>();
 
-    /** How a check ended. */
+    /** The result of a check. */
     public enum Verdict {
         LINEARIZABLE,
         NOT_LINEARIZABLE,
-        /** The bound of steps was reached first. */
+        /** The step limit was reached. */
         UNDECIDED
     }
 
-    /** What was done, and what it left. */
+    /** A search state: the linearized operations and the resulting value. */
     private record Visited(BitSet done, @Nullable String value) {}
 
     private Linearizability(List<Operation> history, long stepsMax) {
@@ -38,7 +38,7 @@ public final class Linearizability {
         this.stepsMax = stepsMax;
     }
 
-    /** Judges the operations on one key, which had no value before. */
+    /** Checks the operations on one key, which initially has no value. */
     public static Verdict check(List<Operation> history, long stepsMax) {
         return new Linearizability(history, stepsMax).run();
     }
@@ -66,7 +66,7 @@ public final class Linearizability {
         return Verdict.NOT_LINEARIZABLE;
     }
 
-    /** What nobody heard the end of need not have happened. */
+    /** Returns true if all answered operations are linearized. Unanswered ones need not have taken effect. */
     private boolean isExplained(BitSet done) {
         for (int i = done.nextClearBit(0); i < operations.size(); i = done.nextClearBit(i + 1)) {
             if (operations.get(i).isAnswered()) {
@@ -92,7 +92,7 @@ public final class Linearizability {
                 return after(level, read);
             }
         }
-        // Answered ones first: most of what nobody heard the end of explains nothing.
+        // Try answered operations first; most unanswered ones are not needed for a linearization.
         while (level.tried < 2 * operations.size()) {
             int i = level.done.nextClearBit(level.tried % operations.size());
             boolean answeredOnes = level.tried < operations.size();
@@ -112,7 +112,7 @@ public final class Linearizability {
         return null;
     }
 
-    /** A read that may be the next, -1 for none. It changes nothing, so whatever explains it later explains it now. */
+    /** Returns a read that can be linearized next, or -1. Reads change nothing, so taking one greedily is safe. */
     private int findRead(Level level, long firstEnd) {
         for (int i = level.done.nextClearBit(0); i < operations.size(); i = level.done.nextClearBit(i + 1)) {
             Operation operation = operations.get(i);
@@ -128,13 +128,13 @@ public final class Linearizability {
         return -1;
     }
 
-    /** What follows if that operation is the next; null if it cannot be, or leads where the search has been. */
+    /** Returns the state after linearizing operation {@code i}, or null if that is impossible or already visited. */
     private @Nullable Level after(Level level, int i) {
         Operation operation = operations.get(i);
         try {
             String value = operation.kind().after(level.value, operation.isAnswered());
             if (!operation.isAnswered() && Objects.equals(value, level.value)) {
-                // As if it had not happened.
+                // Equivalent to the operation never taking effect.
                 return null;
             }
             BitSet done = (BitSet) level.done.clone();
@@ -148,7 +148,7 @@ public final class Linearizability {
     private static final class Level {
         private final BitSet done;
         private final @Nullable String value;
-        /** Up to which place it was tried, first of the answered ones and then of the others. */
+        /** The search cursor, which runs over the answered operations and then over the unanswered ones. */
         private int tried;
 
         private Level(BitSet done, @Nullable String value) {

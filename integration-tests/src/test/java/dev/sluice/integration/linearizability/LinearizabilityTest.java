@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The checker tells good histories from bad ones, and says so when it cannot. */
+/** Tests the checker on linearizable, non-linearizable and undecidable histories. */
 final class LinearizabilityTest {
     private static final long STEPS_MAX = 100_000;
 
@@ -112,11 +112,11 @@ final class LinearizabilityTest {
             verdicts.add(Linearizability.check(history, STEPS_MAX));
         }
         assertThat(verdicts).doesNotContain(LINEARIZABLE);
-        // The bound of steps leaves a few open.
+        // A few are undecided because of the step limit.
         assertThat(verdicts).filteredOn(NOT_LINEARIZABLE::equals).hasSizeGreaterThan(90);
     }
 
-    /** In whichever order they are taken, they change nothing. */
+    /** Concurrent reads commute, so they must not blow up the search. */
     @Test
     void manyReadsSideBySideLeaveNothingOpen() {
         List<Operation> history = new ArrayList<>();
@@ -139,7 +139,7 @@ final class LinearizabilityTest {
         assertThat(Linearizability.check(history, 1_000)).isEqualTo(UNDECIDED);
     }
 
-    /** Four clients on one copy; each operation takes effect somewhere between its begin and its end. */
+    /** Generates a history of four clients on a single register. Each operation takes effect between its start and end. */
     private static List<Operation> ofOneCopy(Random random, int operations) {
         long[] freeAt = new long[4];
         List<long[]> times = new ArrayList<>();

@@ -3,24 +3,24 @@ package dev.sluice.integration.linearizability;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation of a client on one key.
+ * One client operation on one key.
  *
- * @param begunAt before this it had no effect; any unit that orders the events of a history
- * @param endedAt after this it had had its effect, if it had one; {@link #NEVER} if its end was not heard, and then it may
- *     have happened at any time since it began, or not at all
+ * @param begunAt the invocation time, in any unit that orders the history's events
+ * @param endedAt the response time; {@link #NEVER} if the outcome is unknown, in which case the operation may take effect at any time after
+ *     its invocation, or never
  */
 public record Operation(String client, Kind kind, long begunAt, long endedAt) {
-    /** The end of an operation that nobody heard the outcome of. */
+    /** The end time of an operation with an unknown outcome. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** What was asked and answered. A value is text; null is no value. */
+    /** A request and its response. Values are strings, and null means absent. */
     public sealed interface Kind {
-        /** The value of the key after this, if it was {@code before}; throws {@link Impossible} if the answer says otherwise. */
+        /** Applies the operation to {@code before}. Throws {@link Impossible} if the response contradicts that value. */
         @Nullable
         String after(@Nullable String before, boolean answered) throws Impossible;
     }
 
-    /** The answer cannot come from that value. */
+    /** Thrown if a response is inconsistent with the current value. */
     public static final class Impossible extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -50,9 +50,9 @@ public record Operation(String client, Kind kind, long begunAt, long endedAt) {
     }
 
     /**
-     * An increment; no value counts as 0.
+     * An increment. An absent value counts as 0.
      *
-     * @param result the new value, as it was answered
+     * @param result the new value in the response
      */
     public record Incr(long by, long result) implements Kind {
         @Override
@@ -63,9 +63,9 @@ public record Operation(String client, Kind kind, long begunAt, long endedAt) {
     }
 
     /**
-     * Sets a value if the present one is as expected; null is none.
+     * Sets a value if the current one equals {@code expected}. Null means absent.
      *
-     * @param isSet whether it was, as it was answered
+     * @param isSet whether the response reported success
      */
     public record CheckAndSet(
             @Nullable String expected, @Nullable String value, boolean isSet) implements Kind {
@@ -76,7 +76,7 @@ public record Operation(String client, Kind kind, long begunAt, long endedAt) {
         }
     }
 
-    /** An operation whose answer was heard. */
+    /** Returns true if the client received a response. */
     public boolean isAnswered() {
         return endedAt != NEVER;
     }

@@ -1,6 +1,6 @@
 /**
- * Judges histories of operations on single keys: could one copy of the data, one operation after the other, have given these
- * answers?
+ * A linearizability checker for single-key histories: it decides whether a single copy of the data, executing one operation at a time,
+ * could have given the same responses. Start with {@link dev.sluice.integration.linearizability.History}.
  */
 @NullMarked
 package dev.sluice.integration.linearizability;

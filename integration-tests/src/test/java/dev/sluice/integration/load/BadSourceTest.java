@@ -41,12 +41,12 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.SstFileWriter;
 
-/** B.13: a bad source is refused with file, replica and reason, and no row of it is ever visible. Each fault is a row. */
+/** B.13: an invalid source is rejected with file, replica and reason, and none of its rows ever become visible. */
 final class BadSourceTest {
     private static final String APP = "orders";
     private static final int PARTITIONS = 2;
     private static final int ROWS = 40;
-    /** More than any disk here; file systems have no room for the size itself much above. */
+    /** Larger than any test disk, and close to the maximum file size that file systems support. */
     private static final long HUGE_BYTES = 1L << 43;
 
     private static final byte[] VALUE = StoredValue.of(0, 0, "value".getBytes(UTF_8));
@@ -73,7 +73,7 @@ final class BadSourceTest {
         cluster.close();
     }
 
-    /** What is done to a good set. */
+    /** Corrupts a valid set. */
     private interface Damage {
         void to(Path set) throws Exception;
     }
@@ -137,7 +137,7 @@ final class BadSourceTest {
         assertThat(end.hint()).as(fault).contains(gpid() + ", ").contains(words);
     }
 
-    /** B.21: what the start or the leader would find is found without a start, too. */
+    /** B.21: a dry run finds the same faults as the start request and the leader. */
     @ParameterizedTest(name = "{0}")
     @MethodSource({"refusedByTheStart", "foundByTheLeader"})
     void b21ADryRunFindsIt(String fault, String words, Damage damage) throws Exception {
@@ -150,7 +150,7 @@ final class BadSourceTest {
         assertThat(cluster.query(APP)).hasToString(before);
     }
 
-    /** B.13: a file that no disk has room for; it takes no room itself. The groups stay as they are. */
+    /** B.13: a sparse file that is too large for any disk fails the load and changes no replica group. */
     @Test
     void b13ASetThatFitsNowhereFailsTheLoadAndShrinksNoGroup() throws Exception {
         List<String> before = cluster.configurations(APP);
@@ -241,7 +241,7 @@ final class BadSourceTest {
             }
         }
         cluster.buildSet(APP, PARTITIONS, ROWS, "loaded-");
-        // As others write it: what is wrong then is not found out by the digests of the manifests.
+        // Omit the manifest digests, as third-party tools do, so that they do not catch the damage first.
         Files.write(info(set), infoOf(0, PARTITIONS));
         damage.to(set);
     }
@@ -265,7 +265,7 @@ final class BadSourceTest {
         return cluster.client().admin().app(APP).getAppId() + ".0";
     }
 
-    // ---- The set, of which partition 0 is made bad
+    // ---- Helpers that corrupt partition 0 of the set
 
     private static Path info(Path set) {
         return set.resolve("bulk_load_info");
@@ -333,7 +333,7 @@ final class BadSourceTest {
         listBad(set);
     }
 
-    /** Writes keys in that order, with a comparator that lies about its name. */
+    /** Writes the keys in the given order, using a comparator that claims to be the bytewise one. */
     private static void forge(Path set, byte[]... keys) throws Exception {
         try (ComparatorOptions comparatorOptions = new ComparatorOptions();
                 AbstractComparator liar = new AsGiven(comparatorOptions, List.of(keys));
@@ -349,7 +349,7 @@ final class BadSourceTest {
         listBad(set);
     }
 
-    /** Keys ascend in the order in which they are given, also one that is given again. */
+    /** Orders keys by their position in the list, and accepts duplicates. */
     private static final class AsGiven extends AbstractComparator {
         private final List<byte[]> keys;
 

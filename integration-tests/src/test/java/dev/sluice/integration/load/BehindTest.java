@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** B.20: loads that lose to what is there. */
+/** B.20: loads of mode behind, in which existing rows take precedence. */
 final class BehindTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 1_000;
@@ -46,7 +46,7 @@ final class BehindTest {
         cluster.close();
     }
 
-    /** B.2, B.3, B.10, B.20: rows that are there win, removed ones too; also after every process has started again. */
+    /** B.2, B.3, B.10, B.20: existing rows and deletions take precedence, also after all servers restart. */
     @Test
     void b20WhatIsThereWinsAlsoWhatWasRemoved() throws Exception {
         cluster.create(app, PARTITIONS, ALLOWED);
@@ -65,7 +65,7 @@ final class BehindTest {
         requireRows();
     }
 
-    /** B.2, B.20: an expired key is one that does not exist. */
+    /** B.2, B.20: an expired key counts as absent. */
     @Test
     void b20AnExpiredRowDoesNotWin() throws Exception {
         cluster.create(app, PARTITIONS, ALLOWED);

@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** One tab of a Chromium without a window, led by the protocol of its developer tools. */
+/** One tab of a headless Chromium, controlled through the DevTools protocol. */
 final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long ANSWER_SECONDS_MAX = 20;
@@ -37,7 +37,7 @@ final class Browser implements AutoCloseable {
     private final Map<Integer, CompletableFuture<JsonNode>> asked = new ConcurrentHashMap<>();
     private final List<String> complaints = Collections.synchronizedList(new ArrayList<>());
 
-    /** Where one is installed; the variable {@code CHROMIUM} goes first. */
+    /** Finds a Chromium executable. The {@code CHROMIUM} environment variable takes precedence over the PATH. */
     static Optional<Path> find() {
         String named = System.getenv("CHROMIUM");
         if (named != null) {
@@ -50,7 +50,7 @@ final class Browser implements AutoCloseable {
                 .findFirst();
     }
 
-    /** @param profile a directory that is not there yet */
+    /** @param profile a profile directory that does not exist yet */
     Browser(Path program, Path profile) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 program.toString(),
@@ -65,7 +65,7 @@ final class Browser implements AutoCloseable {
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile));
         if (System.getProperty("user.name").equals("root")) {
-            command.add("--no-sandbox"); // it does not start otherwise
+            command.add("--no-sandbox"); // required when running as root
         }
         command.add("about:blank");
         Files.createDirectories(profile);
@@ -90,7 +90,7 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** Takes answers, and what the page complains of. */
+    /** Receives command responses and page errors. */
     private final class Ear implements WebSocket.Listener {
         private final StringBuilder message = new StringBuilder();
 
@@ -140,7 +140,7 @@ final class Browser implements AutoCloseable {
         call("Page.navigate", Map.of("url", address));
     }
 
-    /** What an expression is in the page, as text. */
+    /** Evaluates a JavaScript expression in the page and returns the result as a string. */
     String ask(String expression) throws Exception {
         JsonNode result = call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")"));
         if (result.has("exceptionDetails")) {
@@ -149,7 +149,7 @@ final class Browser implements AutoCloseable {
         return result.at("/result/value").asText();
     }
 
-    /** Presses a key as a person does. */
+    /** Simulates a key press. */
     void press(String key, int code) throws Exception {
         String text = key.equals("Enter") ? "\r" : "";
         call(
@@ -167,7 +167,7 @@ final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
-    /** The whole page. */
+    /** Saves a screenshot of the full page. */
     void photograph(Path png) throws Exception {
         String data = call("Page.captureScreenshot", Map.of("captureBeyondViewport", true))
                 .get("data")
@@ -175,7 +175,7 @@ final class Browser implements AutoCloseable {
         Files.write(png, Base64.getDecoder().decode(data));
     }
 
-    /** Errors of scripts, and what the page wanted to load and could not. */
+    /** Returns the page's script errors and failed resource loads. */
     List<String> complaints() {
         return List.copyOf(complaints);
     }
