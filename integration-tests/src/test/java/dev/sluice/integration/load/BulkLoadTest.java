@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a load promises, on a whole cluster in this process. Each test has an app of its own. */
+/** Tests the guarantees of bulk loads on an in-process cluster. Each test uses its own app. */
 final class BulkLoadTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 2_000;
@@ -69,7 +69,7 @@ final class BulkLoadTest {
         cluster.servers().forEach(server -> cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "DEFAULT"));
     }
 
-    /** B.1, B.2, B.3: after SUCCEED all of it is there, on every replica; later writes win, earlier ones lose. */
+    /** B.1, B.2, B.3: after SUCCEED every replica has all rows. The load overwrites earlier writes, but not later ones. */
     @Test
     void b1B2B3ALoadIsWholeAndTheSameOnEveryReplicaAndBeatsOnlyEarlierWrites() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -90,19 +90,19 @@ final class BulkLoadTest {
         assertThat(cluster.stagedOnDisk()).isEmpty();
     }
 
-    /** B.3: writes during a load are neither lost nor refused. */
+    /** B.3: writes during a load are neither lost nor rejected. */
     @Test
     void b3NoWriteIsLostOrRefusedWhileALoadRuns() throws Exception {
         cluster.create(app, PARTITIONS);
         cluster.buildSet(app, PARTITIONS, ROWS, "loaded-");
         AtomicBoolean ended = new AtomicBoolean();
         AtomicInteger written = new AtomicInteger();
-        // A primary refuses until it has heard of its whole group; that is not because of a load.
+        // A new primary rejects writes until its whole group has responded, regardless of any load.
         for (int row = 0; row < 10 * PARTITIONS; row++) {
             cluster.put(app, "first-" + row, "value");
             cluster.delete(app, "first-" + row);
         }
-        // A client that asks again would hide a refused write.
+        // A client that retries would hide a rejected write.
         Thread writer = new Thread(() -> {
             try (SluiceClient once = cluster.clientThatTriesOnce()) {
                 while (!ended.get()) {
@@ -130,7 +130,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS + written.get());
     }
 
-    /** B.21: what would be moved where is said, and nothing is started. */
+    /** B.21: a dry run reports the bytes that each server would download, and starts nothing. */
     @Test
     void b21ADryRunSaysWhatWouldBeFetchedAndStartsNothing() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -149,7 +149,7 @@ final class BulkLoadTest {
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
     }
 
-    /** B.4: the limit holds over all partitions of a node, and raising it starts waiting ones at once. */
+    /** B.4: the download limit applies across all partitions of a node, and raising it starts queued downloads immediately. */
     @Test
     void b4NoMoreThanTheLimitDownloadAtOnceAndRaisingItStartsTheNext() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -175,7 +175,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS);
     }
 
-    /** B.4: the limit is one for all apps of a node, and the waiting ones of both get their turn. */
+    /** B.4: all apps on a node share the download limit, and none of them starves. */
     @Test
     void b4TheLimitIsSharedByAllAppsOfANode() throws Exception {
         String other = app + "_other";
@@ -203,7 +203,7 @@ final class BulkLoadTest {
         }
     }
 
-    /** B.13: a set that is built anew while a load of it waits fails the load by name, and nothing of either is visible. */
+    /** B.13: rebuilding a set while its load is queued fails the load, names the file, and exposes rows of neither version. */
     @Test
     void b13ASetThatChangesUnderALoadIsRefused() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -228,11 +228,11 @@ final class BulkLoadTest {
         return status.hint().split(server + " waits for a download slot", -1).length - 1;
     }
 
-    /** B.5: every replica's progress is seen, and only grows. */
+    /** B.5: every replica's progress is reported and never decreases. */
     @Test
     void b5ProgressOfEveryReplicaIsSeenAndOnlyGrows() throws Exception {
         cluster.create(app, PARTITIONS);
-        // Many files, so that each is a step; and slow until one was seen, however busy the machine is.
+        // Many files give many steps. Throttle until a partial step is observed, however busy the machine is.
         cluster.buildSet(app, PARTITIONS, ROWS, "loaded-", new SstOptions(2_000, SstOptions.Compression.NONE));
         cluster.limitBytesPerSecond(2_000);
         cluster.start(app);
@@ -244,7 +244,7 @@ final class BulkLoadTest {
         assertThat(highest).hasSize(3 * PARTITIONS);
     }
 
-    /** Holds that no replica's progress is less than before; returns how many are on their way. */
+    /** Asserts that no replica's progress has decreased, and returns the number of replicas with a partial download. */
     private static int noteProgress(LoadStatus status, Map<String, Integer> highest) {
         int between = 0;
         if (status.status() == BulkLoadStatus.BLS_DOWNLOADING) {
@@ -262,7 +262,7 @@ final class BulkLoadTest {
         return between;
     }
 
-    /** B.5: what happens on a replica is in the answer to a query within 200 ms, through its primary and the meta server. */
+    /** B.5: a state change on a replica reaches a status query, through its primary and the meta server, within 200 ms. */
     @Test
     void b5AChangeOnAReplicaIsSeenByAQueryWithin200Ms() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -296,7 +296,7 @@ final class BulkLoadTest {
         cluster.awaitEnd(app, BulkLoadStatus.BLS_CANCELED);
     }
 
-    /** B.6: a pause stops the work and keeps what there is; a restart goes on from there. */
+    /** B.6: a pause stops downloads and keeps their data, and a restart resumes from that point. */
     @Test
     void b6APauseStopsWorkAndARestartGoesOnFromThere() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -313,7 +313,7 @@ final class BulkLoadTest {
             }
             long paused = cluster.stagedBytes();
             assertThat(paused).isGreaterThanOrEqualTo(kept).isPositive();
-            // Whatever still ran would be seen now.
+            // Without the throttle, any download that is still running would show up.
             cluster.limitBytesPerSecond(0);
             await().during(500, TimeUnit.MILLISECONDS)
                     .atMost(5, TimeUnit.SECONDS)
@@ -325,14 +325,14 @@ final class BulkLoadTest {
                 await().atMost(20, TimeUnit.SECONDS).until(() -> cluster.stagedBytes() > paused);
             }
         }
-        // B.1: nothing of what is staged is visible.
+        // B.1: staged rows are not visible.
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isZero();
         cluster.control(app, BulkLoadControlType.BLC_RESTART);
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS);
     }
 
-    /** B.18, B.7: an app that is dropped before publish takes its load along, from every disk. */
+    /** B.18, B.7: dropping an app before the publish removes its load's files from every disk. */
     @Test
     void b18B7ADropBeforePublishLeavesNothingOnAnyDisk() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -345,7 +345,7 @@ final class BulkLoadTest {
                 .untilAsserted(() -> assertThat(cluster.stagedOnDisk()).isEmpty());
     }
 
-    /** B.7, B.1: a cancel leaves nothing on any disk and nothing visible. */
+    /** B.7, B.1: a canceled load leaves no files on disk and no visible rows. */
     @Test
     void b7B1ACancelLeavesNothingBehind() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -369,13 +369,13 @@ final class BulkLoadTest {
                 .isInstanceOf(ClientException.class);
     }
 
-    /** B.7, B.1: also when partitions and most replicas are staged already; a second cancel is refused. */
+    /** B.7, B.1: a cancel also cleans up when some partitions and most replicas are staged. A second cancel is rejected. */
     @Test
     void b7B1ACancelLeavesNothingOfWhatIsStaged() throws Exception {
         cluster.create(app, PARTITIONS);
         cluster.buildSet(app, PARTITIONS, ROWS, "loaded-");
         HostPort last = cluster.servers().get(2);
-        // Two of three members of each partition are staged; then, one after the other, the third.
+        // Stage two of the three members of each partition, then the third members one at a time.
         cluster.command(last, LoadCluster.DOWNLOADING_COUNT, "0");
         cluster.start(app);
         cluster.awaitStatus(
@@ -395,7 +395,7 @@ final class BulkLoadTest {
                 .hasMessageContaining("app(" + app + ") is not executing bulk load");
     }
 
-    /** B.7, B.1: also when every replica is staged and the publish is all that is missing. */
+    /** B.7, B.1: a cancel also cleans up when every replica is staged and only the publish remains. */
     @Test
     void b7B1ACancelInDownloadedLeavesNothingBehind() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -417,7 +417,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(1);
     }
 
-    /** B.7: from publish on a cancel is refused with the reason, force or not, and the load goes on to its end. */
+    /** B.7: after the publish, a cancel is rejected with a reason even if forced, and the load completes. */
     @Test
     void b7ACancelInIngestingIsRefusedWithTheReason() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -445,7 +445,7 @@ final class BulkLoadTest {
                 .count();
     }
 
-    /** B.13: a flipped byte is found before anything is visible, and named. */
+    /** B.13: a corrupt byte is detected before any row is visible, and the error names the file. */
     @Test
     void b13AFlippedByteFailsTheLoadByName() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -462,7 +462,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isZero();
     }
 
-    /** B.13: keys of another partition are found. */
+    /** B.13: keys that belong to another partition are detected. */
     @Test
     void b13KeysOfAnotherPartitionFailTheLoad() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -481,7 +481,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isZero();
     }
 
-    /** B.13: a truncated file is found, and a missing manifest. */
+    /** B.13: a truncated file is detected. */
     @Test
     void b13ATruncatedFileFailsTheLoad() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -494,7 +494,7 @@ final class BulkLoadTest {
         assertThat(end.hint()).contains(sst.getFileName().toString()).contains("expected " + content.length);
     }
 
-    /** B.14: partitions without a file are parts of a load like others. */
+    /** B.14: partitions without files are loaded like any other. */
     @Test
     void b14EmptyPartitionsAreLoaded() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -504,7 +504,7 @@ final class BulkLoadTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(1);
     }
 
-    /** The env is for what clients write; in a file each row says for itself when it expires. */
+    /** The default TTL applies only to client writes. Each loaded row carries its own expiry. */
     @Test
     void whatIsLoadedHasNoDefaultTtlThoughTheAppHasOne() throws Exception {
         cluster.create(app, PARTITIONS, Map.of("default_ttl", "1000"));
@@ -517,7 +517,7 @@ final class BulkLoadTest {
         assertThat(cluster.ttl(app, LoadCluster.key(1)).seconds()).isBetween(900, 1000);
     }
 
-    /** B.17: a second load of the app is refused; another app loads beside it. */
+    /** B.17: a second concurrent load of the same app is rejected, while another app can load concurrently. */
     @Test
     void b17TwoAppsLoadAtOnceAndOneAppOnlyOnce() throws Exception {
         String other = app + "b";

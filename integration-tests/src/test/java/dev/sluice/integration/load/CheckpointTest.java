@@ -62,7 +62,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
-/** What a checkpoint of an app promises, on a whole cluster in this process. Each test has apps of its own. */
+/** Tests the guarantees of app checkpoints on an in-process cluster. Each test uses its own apps. */
 @Tag("long")
 final class CheckpointTest {
     private static final int PARTITIONS = 4;
@@ -137,7 +137,7 @@ final class CheckpointTest {
         return cluster.client().admin().app(name).getEnvs();
     }
 
-    /** Of each partition the digest that all its replicas have. */
+    /** Returns each partition's digest, after checking that all its replicas agree. */
     private static Map<Integer, String> digests(String name) throws Exception {
         cluster.rowsThatAllReplicasAgreeOn(name, PARTITIONS);
         int appId = cluster.client().admin().app(name).getAppId();
@@ -161,7 +161,7 @@ final class CheckpointTest {
         }
     }
 
-    /** S1.1, S1.11, S1.13: it is an ordinary file set, which names nothing outside of its directory. */
+    /** S1.1, S1.11, S1.13: a checkpoint is an ordinary file set that references nothing outside its directory. */
     @Test
     void s11S113ItIsAFileSetThatNamesNoPlace() throws Exception {
         fill(Map.of());
@@ -191,7 +191,7 @@ final class CheckpointTest {
         return out.toString();
     }
 
-    /** S1.2, S1.3, S1.7, S1.12: moved elsewhere and without the app that it is of, it restores byte for byte, with all that the app was. */
+    /** S1.2, S1.3, S1.7, S1.12: a moved checkpoint restores identical rows and envs, even after the source app is dropped. */
     @Test
     void s12S13ACopyOfACheckpointRestoresByteForByteWhenTheAppIsGone() throws Exception {
         fill(Map.of("default_ttl", "1000000", "business.info", "owned by the shop"));
@@ -210,7 +210,7 @@ final class CheckpointTest {
         checkpoints().restore(copy, CheckpointSource.newest(elsewhere.toString()));
         awaitRestored(copy);
         try (Stream<Path> all = Files.walk(elsewhere)) {
-            // In place, so that a link to one of them would show.
+            // Truncate in place, which would expose any hard link to these files.
             for (Path file : all.filter(Files::isRegularFile).toList()) {
                 Files.write(file, new byte[0]);
             }
@@ -222,7 +222,7 @@ final class CheckpointTest {
         assertThat(envs(copy)).isEqualTo(Map.of("default_ttl", "1000000", "business.info", "owned by the shop"));
     }
 
-    /** S1.6: a restore changes nothing of its source, and an older epoch is there as well. */
+    /** S1.6: a restore does not modify its source, and older checkpoints remain restorable. */
     @Test
     void s16EachEpochIsRestoredAsItWas() throws Exception {
         fill(Map.of());
@@ -242,7 +242,7 @@ final class CheckpointTest {
         assertThat(cluster.get(copy + "2", LoadCluster.key(1))).isEqualTo("second");
     }
 
-    /** With none of our own fields, as the commands backup, query-backup-status and restore of its admin tool ask. */
+    /** Uses no Sluice-specific fields, like the backup, query-backup-status and restore commands of Pegasus' admin tool. */
     @Test
     void theCallsOfPegasusSaveAndRestore() throws Exception {
         fill(Map.of());
@@ -280,7 +280,7 @@ final class CheckpointTest {
         }
     }
 
-    /** A file that is cut, gone or not there yet makes a checkpoint one that is not good, and the list says which file. */
+    /** A truncated or missing file makes the listing mark a checkpoint as not good, with the reason. */
     @Test
     void onlyWhatIsWholeIsListedAsGood() throws Exception {
         fill(Map.of());
@@ -290,7 +290,7 @@ final class CheckpointTest {
         long undescribed = save().epoch();
         Path file = firstSst(backups.resolve(Long.toString(cut)));
         byte[] content = Files.readAllBytes(file);
-        // Not cut in its place: the other checkpoints have links to it.
+        // Do not truncate in place: the other checkpoints have hard links to this file.
         Files.delete(file);
         Files.write(file, Arrays.copyOf(content, 100));
         Files.delete(backups.resolve(Long.toString(undescribed)).resolve(app).resolve("bulk_load_info"));
@@ -307,7 +307,7 @@ final class CheckpointTest {
         assertThatThrownBy(() -> checkpoints().list("nobody")).hasMessageContaining("there is no app 'nobody'");
     }
 
-    /** One with rows. */
+    /** Returns an SST file that contains rows. */
     private static Path firstSst(Path below) throws IOException {
         try (Stream<Path> all = Files.walk(below)) {
             return all.filter(path -> path.toString().matches(".*-[0-9a-f]{8}-[0-9]{5}\\.sst"))
@@ -316,7 +316,7 @@ final class CheckpointTest {
         }
     }
 
-    /** S1.5: what has not changed is not written again, and no checkpoint needs another one. */
+    /** S1.5: unchanged data is not rewritten, yet every checkpoint is self-contained. */
     @Test
     void s15AnotherCheckpointWritesWhatHasChangedAndStandsAlone() throws Exception {
         fill(Map.of());
@@ -353,7 +353,7 @@ final class CheckpointTest {
         assertThat(run("describe", awaitEnd().place())).doesNotContain("the newest with");
     }
 
-    /** What is gone in the saved app is not there to be brought into another one; that one keeps what it has. */
+    /** Deletions recorded in a checkpoint do not delete the rows of another app that loads it. */
     @ParameterizedTest
     @EnumSource(
             value = LoadMode.class,
@@ -446,7 +446,7 @@ final class CheckpointTest {
         cluster.awaitEnd(copy, BulkLoadStatus.BLS_CANCELED);
         assertThatThrownBy(() -> cluster.get(copy, LoadCluster.key(1))).hasMessageContaining("ERR_");
 
-        // The same again goes on where it was given up.
+        // Repeating the restore retries it on the same app.
         checkpoints().restore(copy, CheckpointSource.newest(backups.toString()));
         awaitRestored(copy);
         assertThat(cluster.get(copy, LoadCluster.key(1))).isEqualTo("loaded-1");
@@ -518,7 +518,7 @@ final class CheckpointTest {
         return checkpoints().schedules(app).get(0).fullEverySeconds();
     }
 
-    /** S1.14: one goes without a trace, the others restore; the newest good one and one that is being restored stay. */
+    /** S1.14: deleting a checkpoint leaves the others restorable. The newest good one and one being restored cannot be deleted. */
     @Test
     void s114OneThatIsNeededStaysAndAnyOtherGoesAlone() throws Exception {
         fill(Map.of());
@@ -641,7 +641,7 @@ final class CheckpointTest {
                 .hasMessageContaining("no checkpoint of epoch 7, there are ");
     }
 
-    /** What people take along who leave Pegasus: the tools know it, and one command makes an app of it. */
+    /** Migration from Pegasus: the file set tools recognize its backups, and one command restores one as an app. */
     @Test
     void aBackupOfPegasusIsDescribedVerifiedAndRestored() throws Exception {
         Path backup = directory.resolve("pegasus/1700000000000/" + app + "_2");

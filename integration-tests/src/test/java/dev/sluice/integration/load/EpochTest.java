@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What epochs of apps promise to readers, on a whole cluster in this process. */
+/** Tests the read guarantees of epochs on an in-process cluster. */
 final class EpochTest {
     private static final int PARTITIONS = 4;
     private static final int KEYS = 40;
@@ -93,7 +93,7 @@ final class EpochTest {
         return values;
     }
 
-    /** Writes growing numbers to all keys until it is closed. */
+    /** Writes increasing numbers to all keys until closed. */
     private static final class Writer implements AutoCloseable {
         private final AtomicLong begun = new AtomicLong();
         private final AtomicLong written = new AtomicLong();
@@ -121,7 +121,7 @@ final class EpochTest {
         }
     }
 
-    /** S3.1: each partition has what was written before the epoch ended there, and nothing of what came later, for as long as it is read. */
+    /** S3.1: a read at an epoch sees exactly the writes before that partition's epoch mark, and is repeatable. */
     @Test
     void s31AnEpochIsACutOfEachPartitionThatDoesNotChange() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -141,7 +141,7 @@ final class EpochTest {
         }
     }
 
-    /** S3.3: several apps have one in common. */
+    /** S3.3: several apps can share an epoch. */
     @Test
     void s33SeveralAppsAreReadAtOneEpoch() {
         String other = app + "-other";
@@ -159,7 +159,7 @@ final class EpochTest {
         assertThat(read(cluster.client().table(other).atEpoch(common), 1)).isEqualTo(8);
     }
 
-    /** S3.11: whoever reads at the committed epoch sees all of a load or nothing of it, whatever program it is. */
+    /** S3.11: any reader at the committed epoch sees either all of a load or none of it. */
     @Test
     void s311ALoadBecomesVisibleAsOneEpoch() throws Exception {
         cluster.create(app, PARTITIONS, Map.of("replica.read_epoch", "committed"));
@@ -195,7 +195,7 @@ final class EpochTest {
                 .isPresent();
     }
 
-    /** S3.7, S3.8: the interval changes at run time, and epochs go on by themselves. */
+    /** S3.7, S3.8: epochs advance automatically, and the interval can be changed at run time. */
     @Test
     void s37EpochsEndEverySoOftenAsTheAppSays() {
         cluster.create(app, PARTITIONS);
@@ -219,7 +219,7 @@ final class EpochTest {
                 .until(() -> committed(app), committed -> committed > epoch);
     }
 
-    /** S3.4, S3.6: an app whose server is gone holds up none that has its partitions elsewhere. */
+    /** S3.4, S3.6: an app whose server is down does not block the epochs of apps on other servers. */
     @Test
     void s34AnAppThatHangsHoldsUpNoOther() throws Exception {
         List<String> apps = List.of(app + "-a", app + "-b", app + "-c");
@@ -256,7 +256,7 @@ final class EpochTest {
                 .committed();
     }
 
-    /** S3.10, S3.2: it outlives one member after the other as long as one has it, and a change of the meta leader. */
+    /** S3.10, S3.2: a kept epoch stays readable across a member restart and a change of the meta leader. */
     @Test
     void s310AKeptEpochIsReadThoughMembersStartAgain() throws Exception {
         cluster.create(app, PARTITIONS);

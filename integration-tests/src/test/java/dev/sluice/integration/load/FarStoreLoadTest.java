@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** B.16: whole loads from stores that are servers of their own, which are killed and come back meanwhile. */
+/** B.16: complete loads from S3 and HDFS servers that are stopped and restarted during the load. */
 @Tag("long")
 class FarStoreLoadTest {
     private static final String APP = "far";
@@ -70,7 +70,7 @@ class FarStoreLoadTest {
         }
     }
 
-    /** One clear line, before anything is moved. */
+    /** The error is reported in one line, before any data is transferred. */
     @Test
     void aBucketThatIsNotThereIsToldAtADryRunAndAtTheStart() throws Exception {
         try (S3Server server = S3Server.start(directory.resolve("server"));
@@ -91,9 +91,9 @@ class FarStoreLoadTest {
         void run() throws IOException;
     }
 
-    /** S1.12: a store is the same to checkpoints as to loads. */
+    /** S1.12: every store that supports loads also supports checkpoints. */
     private static CheckpointStatus saveAndRestore(LoadCluster cluster, String directory) throws Exception {
-        // A new cluster writes the first format version until it has heard of all servers.
+        // A new cluster uses the first format version until all servers have registered.
         await().atMost(30, TimeUnit.SECONDS)
                 .until(() -> Integer.toString(Formats.NEWEST)
                         .equals(cluster.client().admin().clusterInfo().get("format")));
@@ -141,7 +141,7 @@ class FarStoreLoadTest {
             CheckpointStatus second = saveAndRestore(cluster, backups);
             try (BlockStores stores = new BlockStores(List.of(service))) {
                 FileSetLocation location = CheckpointDirectory.location("backups", second.epoch(), APP);
-                // HDFS would have to read and write again what the older checkpoint has.
+                // HDFS has no server-side copy, so it does not reuse the older checkpoint's files.
                 assertThat(new FileSetSource(stores.require(service.name()), location)
                                 .readAll()
                                 .manifests())

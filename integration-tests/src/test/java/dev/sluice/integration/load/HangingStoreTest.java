@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** S3.5 with real threads. Opening a named pipe blocks and ignores interrupts, as a file on a mount that hangs does. */
+/** S3.5 with real threads. Opening a named pipe blocks and ignores interrupts, like a file on a hung mount. */
 @Tag("long")
 final class HangingStoreTest {
     private static final int PARTITIONS = 8;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Loads of a set that lies on the disk of the replicas, which may link its files. */
+/** Tests loads from the replicas' own file system, where they can hard-link the set's files. */
 class LinkedLoadTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 500;
@@ -22,7 +22,7 @@ class LinkedLoadTest {
     @TempDir
     Path directory;
 
-    /** B.3: the engine has the files of the first load still, under the same inodes, and must take them over once more. */
+    /** B.3: the engine still holds the first load's files under the same inodes, but must ingest them again. */
     @Test
     void theSameSetIsLoadedAgainOverWhatWasWrittenMeanwhile() throws Exception {
         String app = "linked";

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The meta group is lost and rebuilt while the replica servers, which remember its loads and terms, run on. */
+/** Tests loads after the meta group is lost and rebuilt while the replica servers, which remember its loads and terms, keep running. */
 final class LoadAfterRecoveryTest {
     private static final int PARTITIONS = 2;
 
@@ -21,7 +21,7 @@ final class LoadAfterRecoveryTest {
         try (LoadCluster cluster = new LoadCluster(directory)) {
             cluster.create("orders", PARTITIONS);
             load(cluster, "first-");
-            // In a later term than the first one of the group that comes.
+            // Advance the Raft term beyond the first term of the rebuilt group.
             cluster.restartMeta();
             load(cluster, "second-");
 

@@ -56,7 +56,7 @@ import java.util.function.Predicate;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** One meta server and three replica servers, with the verbs that the tests speak in. */
+/** A test cluster of one meta server and three replica servers, with helpers for loads and rows. */
 final class LoadCluster implements AutoCloseable {
     static final String DOWNLOADING_COUNT = "replica.max-concurrent-bulk-load-downloading-count";
     static final String BYTES_PER_SECOND = "replica.bulk-load-bytes-per-second-max";
@@ -121,12 +121,12 @@ final class LoadCluster implements AutoCloseable {
         return client.admin().remoteCommand(server, name, List.of(arguments));
     }
 
-    /** Holds what comes to that fault point of the meta server. */
+    /** Makes the meta server block at a fault point. */
     void hold(String point) {
         assertThat(command(metaServer(), FAULT_POINT, point, "hold")).contains("\"ok\"");
     }
 
-    /** Lets go what is held there; nothing happens if nothing is. */
+    /** Releases a fault point. Does nothing if it is not held. */
     void release(String point) {
         assertThat(command(metaServer(), FAULT_POINT, point, "release")).contains("\"ok\"");
     }
@@ -135,7 +135,7 @@ final class LoadCluster implements AutoCloseable {
         return onebox.layout().metaServers().get(0);
     }
 
-    /** All servers end and start again; returns when the apps are served. */
+    /** Restarts all servers and waits until the apps are healthy. */
     void restartAll() throws IOException {
         for (int i = 0; i < REPLICA_SERVERS; i++) {
             onebox.stopReplicaServer(i);
@@ -159,7 +159,7 @@ final class LoadCluster implements AutoCloseable {
                 .until(() -> !client.admin().listApps(AppStatus.AS_AVAILABLE).isEmpty());
     }
 
-    /** The meta server ends and loses its disk; one with an empty disk takes its place, and waits to be told to recover. */
+    /** Replaces the meta server with one that has an empty disk and waits for the recover command. */
     void loseMeta() throws IOException {
         OneboxLayout layout = onebox.layout();
         onebox.stopMetaServer(0);
@@ -171,7 +171,7 @@ final class LoadCluster implements AutoCloseable {
                 Map.of("meta_server.recover_from_replica_server", "true")));
     }
 
-    /** A meter of a server, as its page of metrics has it. */
+    /** Returns the value of a metric from a server's metrics endpoint. */
     double meter(HostPort server, String name) throws Exception {
         String all = HttpClient.newHttpClient()
                 .send(
@@ -200,7 +200,7 @@ final class LoadCluster implements AutoCloseable {
         return String.format(Locale.ROOT, "key-%06d", row);
     }
 
-    /** A set of that many rows, keys from {@link #key}, each value the prefix and the number of its row. */
+    /** Builds a set with keys from {@link #key}. Each value is the prefix followed by the row number. */
     void buildSet(String app, int partitions, int rows, String prefix) throws Exception {
         buildSet(app, partitions, rows, prefix, SstOptions.DEFAULTS);
     }
@@ -217,7 +217,7 @@ final class LoadCluster implements AutoCloseable {
         }
     }
 
-    /** The rows of {@link #key}, in any store. */
+    /** Builds a set with keys from {@link #key} in the given store. */
     static void buildSet(BlockStore store, FileSetLocation location, BuildOptions options, int rows, String prefix)
             throws Exception {
         new FileSetBuilder(store, location, options).build(new Numbers(rows, prefix), new StopSignal(), progress -> {});
@@ -266,7 +266,7 @@ final class LoadCluster implements AutoCloseable {
         return source(app, OneboxLayout.PROVIDER, directory.resolve("sets").toString(), mode);
     }
 
-    /** A set that lies elsewhere. */
+    /** Returns the source of a set in the given provider and root. */
     static LoadSource source(String app, String provider, String root, LoadMode mode) {
         return new LoadSource(app, "c", provider, root, mode);
     }
@@ -306,7 +306,7 @@ final class LoadCluster implements AutoCloseable {
 
     // ---- Rows
 
-    /** A client of its own, whose pause before a second attempt is longer than its deadline: what is refused fails. */
+    /** Returns a new client that never retries, because its backoff exceeds its deadline. Rejections surface as failures. */
     SluiceClient clientThatTriesOnce() {
         int timeoutMs = 5_000;
         return SluiceClient.connect(
@@ -343,7 +343,7 @@ final class LoadCluster implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** How long a row that is there will exist. */
+    /** Returns the TTL of an existing row. */
     Ttl ttl(String app, String key) throws Exception {
         return client.table(app)
                 .ttl(key.getBytes(UTF_8), new byte[0])
@@ -375,16 +375,16 @@ final class LoadCluster implements AutoCloseable {
         return rows.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Names of what lies in the load directories of all replicas. */
+    /** Returns the entries of all replicas' load directories. */
     List<String> stagedOnDisk() throws IOException {
-        // What a load leaves is right below the directory "load" of a replica.
+        // A load's files are directly under the replica's "load" directory.
         return onDisk().stream()
                 .map(Path::toString)
                 .filter(path -> path.matches(".*/load/[^/]+"))
                 .toList();
     }
 
-    /** Bytes of partly or wholly downloaded files on all disks. */
+    /** Returns the total size of partly or fully downloaded files on all disks. */
     long stagedBytes() throws IOException {
         return onDisk().stream()
                 .filter(path -> path.toString().contains("/load/") && Files.isRegularFile(path))
@@ -392,7 +392,7 @@ final class LoadCluster implements AutoCloseable {
                 .sum();
     }
 
-    /** All files and directories of the servers, which go on working meanwhile: what disappears is left out. */
+    /** Lists all files and directories of the running servers, skipping any that are deleted during the walk. */
     private List<Path> onDisk() throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(onebox.layout().directory(), new SimpleFileVisitor<>() {

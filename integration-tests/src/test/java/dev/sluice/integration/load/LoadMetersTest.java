@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What servers count of a load, as a scraper reads it. */
+/** Tests the load metrics that servers export to Prometheus. */
 @Timeout(180)
 class LoadMetersTest {
     private static final int PARTITIONS = 2;
@@ -51,13 +51,13 @@ class LoadMetersTest {
                 assertThat(cluster.meter(server, "bulk_load_downloading_count")).isZero();
                 assertThat(cluster.meter(server, "bulk_load_running_count")).isZero();
                 assertThat(cluster.meter(server, "bulk_load_ingesting_count")).isZero();
-                // Always 0: asked for so that whoever has it on a dashboard finds it.
+                // Always 0, but must exist for dashboards that reference it.
                 cluster.meter(server, "bulk_load_ingestion_rejected_write_requests_total");
             }
             HostPort meta = cluster.onebox().layout().metaServers().get(0);
             assertThat(cluster.meter(meta, "healthy_partitions")).isEqualTo(PARTITIONS);
 
-            // A file of the right length and with other bytes: only who fetches it can notice.
+            // Right length, wrong content: only a replica that downloads the file can detect this.
             cluster.buildSet("broken", PARTITIONS, 1000, "v");
             cluster.create("broken", PARTITIONS);
             spoilOneFile(cluster.fileSet("broken"));
@@ -74,7 +74,7 @@ class LoadMetersTest {
             assertThat(fetches).isPositive();
             assertThat(cluster.meter(meta, "failed_loads_total")).isEqualTo(1);
 
-            // Of a manifest that is missing only the leader knows.
+            // Only the leader detects a missing manifest.
             Files.delete(cluster.fileSet("orders").resolve("1/bulk_load_metadata"));
             cluster.start("orders");
             cluster.awaitEnd("orders", BulkLoadStatus.BLS_FAILED);
@@ -82,7 +82,7 @@ class LoadMetersTest {
         }
     }
 
-    /** The lines for those who run the cluster. */
+    /** Returns the app's operator-level log lines. */
     private static List<String> events(LogLines log, String app) {
         return log.containing(" of app '" + app + "' (");
     }

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Loads while servers come and go. */
+/** Tests loads while servers stop and restart. */
 @Tag("long")
 final class LoadRestartTest {
     private static final String APP = "orders";
     private static final int PARTITIONS = 4;
     private static final int ROWS = 2_000;
-    /** The server that is away for a while, and where its data is. */
+    /** The index of the server that is stopped temporarily; its data directory follows. */
     private static final int AWAY = 2;
 
     private static final String AWAY_DATA = "/replica-3/";
@@ -67,7 +67,7 @@ final class LoadRestartTest {
         cluster.put(APP, LoadCluster.key(3), "after");
     }
 
-    /** B.6, S4.3: a pause, and what was verified, survive a restart of every server. */
+    /** B.6, S4.3: the paused state and verified files survive a restart of every server. */
     @Test
     void b6APausedLoadIsPausedAfterARestartOfEverythingAndGoesOn() throws Exception {
         cluster.limitBytesPerSecond(8_000);
@@ -87,8 +87,8 @@ final class LoadRestartTest {
     }
 
     /**
-     * B.9, B.12: a server that leaves in a download is not waited for, and has the same rows once it is back. B.10: what it
-     * learns then contains the load and a write after it, in this order and once.
+     * B.9, B.12: the load does not wait for a server that stops during the download, and that server has the same rows after it returns.
+     * B.10: it learns the load and a later write in order, exactly once.
      */
     @Test
     void b9B10AServerThatLeavesInADownloadHasTheSameRowsOnceItIsBack() throws Exception {
@@ -107,8 +107,8 @@ final class LoadRestartTest {
     }
 
     /**
-     * B.10: a server that was staged and missed the publish learns it with the log, and ingests its own staged files, once:
-     * also when its log, which has the publish then, is opened again.
+     * B.10: a staged server that missed the publish learns it from the log and ingests its own staged files exactly once, even when a later
+     * restart replays that log.
      */
     @Test
     void b10ALearnerWithTheStagedFilesGetsThePublishFromTheLogAndIngestsOnce() throws Exception {
@@ -140,7 +140,7 @@ final class LoadRestartTest {
         }
     }
 
-    /** B.10: a server that has not staged what the log would publish learns from a checkpoint, and ingests nothing. */
+    /** B.10: a server without the staged files for a publish learns from a RocksDB checkpoint and ingests nothing. */
     @Test
     void b10ALearnerWithoutTheStagedFilesLearnsFromACheckpoint() throws Exception {
         try (LogLines lines = LogLines.ofReplicas()) {
@@ -167,7 +167,7 @@ final class LoadRestartTest {
                 .until(() -> cluster.configurations(APP).stream().noneMatch(each -> each.contains(address)));
     }
 
-    /** B.9: the meta server goes away in a download; the load goes on by itself to the same end. */
+    /** B.9: the load resumes automatically and succeeds after the meta server restarts during the download. */
     @Test
     void b9ALoadGoesOnByItselfWhenTheMetaServerIsBack() throws Exception {
         cluster.limitBytesPerSecond(8_000);
@@ -178,7 +178,7 @@ final class LoadRestartTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(APP, PARTITIONS)).isEqualTo(ROWS);
     }
 
-    /** B.10, B.3: what a restart replays is not ingested again: later writes stay. */
+    /** B.10, B.3: log replay after a restart does not ingest the load again, so later writes are preserved. */
     @Test
     void b10ARestartAfterALoadIngestsNothingAgain() throws Exception {
         cluster.start(APP);
@@ -190,7 +190,7 @@ final class LoadRestartTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(APP, PARTITIONS)).isEqualTo(ROWS);
     }
 
-    /** B.1: a server that was away during a cancel has nothing of the load once it is back. */
+    /** B.1: a server that was down during a cancel removes the load's files when it returns. */
     @Test
     void b1AServerThatWasAwayDuringACancelCleansUpWhenItIsBack() throws Exception {
         cluster.limitBytesPerSecond(8_000);

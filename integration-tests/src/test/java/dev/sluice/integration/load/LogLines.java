@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** What the servers of this process log: which way something came about is seen there only. */
+/** Captures the log of the in-process servers, for assertions about which code path ran. */
 final class LogLines implements AutoCloseable {
     private final Logger logger;
     private final @Nullable Level levelBefore;

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Loads whose members read from each other, so that the store is read once. */
+/** Tests relay loads, in which members download from each other so that the store is read only once. */
 class RelayLoadTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 20_000;
@@ -41,7 +41,7 @@ class RelayLoadTest {
         }
     }
 
-    /** B.6, B.7: the order of the relay is made anew, and what is on the disks is not fetched again. */
+    /** B.6, B.7: the relay chain is rebuilt, and data already on disk is not downloaded again. */
     @Test
     void aPauseAndTheLossOfAMemberEndWithEveryRowOnEveryReplica() throws Exception {
         try (LoadCluster cluster = new LoadCluster(directory, RELAY)) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Loads of sets with more files than an engine should take in at once. */
+/** Tests loads of sets with more files than the engine should ingest at once. */
 class RepackedLoadTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 10_000;
@@ -24,7 +24,7 @@ class RepackedLoadTest {
     @TempDir
     Path directory;
 
-    /** B.15: what the engines take in is not what the set has; the rows are. */
+    /** B.15: the engines ingest fewer files than the set has, with the same rows. */
     @ParameterizedTest
     @EnumSource(names = {"MERGE", "REPLACE"})
     void aSetOfManyFilesComesInAsFew(LoadMode mode) throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** B.19: loads whose rows take the place of all rows of an app, and the way back. */
+/** B.19: loads of mode replace, and their rollback. */
 final class ReplaceTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 2_000;
@@ -56,7 +56,7 @@ final class ReplaceTest {
         cluster.close();
     }
 
-    /** B.2, B.3, B.19: what was there before is gone, what is written afterwards stays, on every replica. */
+    /** B.2, B.3, B.19: on every replica, earlier rows are gone and later writes are preserved. */
     @Test
     void b19TheLoadedRowsAreAllThereIs() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -74,14 +74,14 @@ final class ReplaceTest {
         assertThat(cluster.stagedOnDisk()).isEmpty();
     }
 
-    /** B.19: a scanner stays in the generation in which it began; a reader sees one of the two, never both. */
+    /** B.19: a scanner stays in the generation in which it started, and never sees a mix of two. */
     @Test
     void b19AScanStaysInItsGeneration() throws Exception {
         cluster.create(app, PARTITIONS);
         load("old-", ROWS, LoadMode.MERGE);
         Set<String> seen = new HashSet<>();
         int rows = 0;
-        // One partition at a time, as a partition switches as a whole and by itself.
+        // Scan one partition, because each partition switches atomically but independently.
         try (RowScan scan =
                 cluster.client().table(app).scan(0, ScanOptions.all().batchRows(10))) {
             assertThat(new String(scan.next().value(), UTF_8)).startsWith("old-");
@@ -99,7 +99,7 @@ final class ReplaceTest {
         }
     }
 
-    /** B.19: back within a second, but not over writes made since unless told so; and forward again, with them. */
+    /** B.19: a rollback hides writes made since the load only if told to, and rolling forward restores them. */
     @Test
     void b19ARollbackAsksBeforeItHidesWrites() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -129,7 +129,7 @@ final class ReplaceTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS + 1);
     }
 
-    /** B.9, B.10, B.19: what is current stays so when every process starts again, and so does the way back. */
+    /** B.9, B.10, B.19: the current and the previous generation both survive a restart of every process. */
     @Test
     void b19GenerationsSurviveARestartOfEveryProcess() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -145,7 +145,7 @@ final class ReplaceTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS);
     }
 
-    /** B.19: the old generation goes after its retention, and a rollback to it is refused with the reason. */
+    /** B.19: the old generation is dropped after its retention, and a rollback to it is rejected with a reason. */
     @Test
     void b19AGenerationThatIsNotKeptAnyMoreIsRefused() throws Exception {
         cluster.create(app, PARTITIONS);
@@ -164,7 +164,7 @@ final class ReplaceTest {
         assertThat(shell("rollback_bulk_load -a " + app).err()).contains("there is nothing to roll back to");
         assertThat(shell("rollback_bulk_load -a " + app + " -g 0").err())
                 .contains("generation 0 is not kept by every partition");
-        // Also where nobody asked before.
+        // The server also rejects it if the shell's check is bypassed.
         cluster.client().admin().rollbackBulkLoad(app, 0);
         assertThat(cluster.awaitEnd(app, BulkLoadStatus.BLS_FAILED).hint())
                 .contains("generation 0 is not kept any more");

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Loads of sets that somebody else made. */
+/** Tests loads of third-party, signed and partly replaced file sets. */
 class SetsOfOthersTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 12;
@@ -31,8 +31,8 @@ class SetsOfOthersTest {
     Path directory;
 
     /**
-     * B.23: a set as the Spark job of Pegasus makes it, unchanged: only the members that Pegasus has, sidecars, and files
-     * written by RocksDB 8.3 with its default options.
+     * B.23: loads an unmodified set in the format of Pegasus' Spark job: only Pegasus' JSON fields, sidecar files, and SST files written by
+     * RocksDB 8.3 with default options.
      */
     @Test
     void theSetOfAPegasusSparkJobIsLoaded() throws Exception {
@@ -57,7 +57,7 @@ class SetsOfOthersTest {
         }
     }
 
-    /** Replicas with a public key take what its owner signed and nothing else. */
+    /** Replicas configured with a public key accept only sets signed with the matching private key. */
     @Test
     void onlyASignedSetIsLoadedWhereAPublicKeyIsConfigured() throws Exception {
         String app = "signed";
@@ -81,7 +81,7 @@ class SetsOfOthersTest {
             cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
             assertThat(cluster.get(app, LoadCluster.key(1))).isEqualTo("owner-1");
 
-            // A manifest of another build beside a description that is signed.
+            // Combine a signed description with the manifests of another build.
             Path description = cluster.fileSet(app).resolve("bulk_load_info");
             byte[] signed = Files.readAllBytes(description);
             cluster.buildSet(app, PARTITIONS, ROWS, "stranger-");
@@ -93,7 +93,7 @@ class SetsOfOthersTest {
         }
     }
 
-    /** A set that was put together from two builds, as a reader sees it whom a build overtakes: the leader finds it. */
+    /** The leader detects a set that mixes two builds, as a reader racing with a rebuild would see it. */
     @Test
     void manifestsOfAnotherBuildThanTheDescriptionFailTheLoad() throws Exception {
         String app = "mixed";
@@ -111,7 +111,7 @@ class SetsOfOthersTest {
         }
     }
 
-    /** A build that was killed when its set had just taken the place of another: leader and replicas find the new one. */
+    /** If a build was killed right after switching to its new set, the leader and the replicas still find the new set. */
     @Test
     void aSetWhoseManifestsStillLieBesideOlderOnesIsLoaded() throws Exception {
         String app = "switched";

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a job of Spark, some of whose tasks fail, to the rows that clients read. */
+/** End-to-end test from a Spark job with failing tasks to rows that clients read. */
 @Tag("long")
 class SparkLoadTest {
     private static final String APP = "sparked";
     private static final int PARTITIONS = 4;
     private static final int ROWS = 5_000;
 
-    /** Where the module of the sink leaves what a job needs. Spark is not on the class path of this one. */
+    /** The Spark module's build output, which has the job's class path. Spark is not on this module's class path. */
     private static final Path SINK =
             Path.of("..", "bulkload", "spark", "target").toAbsolutePath();
 

@@ -7,14 +7,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Holds a promise of so many milliseconds, on a machine that may be busy with other things.
+ * Asserts a latency bound on a machine that may be overloaded.
  *
- * <p>The promise is one of a machine that runs its threads. So a pulse of one millisecond goes on beside what is measured,
- * and how late it comes is what the machine lost meanwhile: that is allowed on top, each time, and nothing else.
+ * <p>A background thread wakes every millisecond and sums its scheduling delays. That total, the time lost to machine stalls, is added to
+ * the bound.
  */
 final class Stopwatch implements AutoCloseable {
     private static final long PULSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    /** A pulse is that late on a quiet machine, too. */
+    /** The wake-up delay that is normal on an idle machine. */
     private static final long USUAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final long startNanos = System.nanoTime();
@@ -42,7 +42,7 @@ final class Stopwatch implements AutoCloseable {
         }
     }
 
-    /** Fails if more time has passed since the start, without what the machine lost. */
+    /** Fails if the time since the start, excluding machine stalls, exceeds {@code millisMax}. */
     void requireWithinMs(long millisMax) {
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         long lostMs = TimeUnit.NANOSECONDS.toMillis(lostNanos.get());

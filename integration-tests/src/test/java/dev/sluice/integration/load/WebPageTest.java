@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The web page of the meta server, in a real Chromium. {@code -Dsluice.screenshots=DIRECTORY} keeps pictures of it; without a
- * Chromium the test is skipped.
+ * Tests the meta server's web UI in a real Chromium, and is skipped if none is installed. {@code -Dsluice.screenshots=DIRECTORY} saves
+ * screenshots.
  */
 @Tag("long")
 final class WebPageTest {
-    /** A path is a text of users: this one would be seen if it were taken for markup. */
+    /** Paths are user input. This one creates an element if the page fails to escape it. */
     private static final String MARKUP = "<b id=markup>sets";
 
     private static final String PICTURES = System.getProperty("sluice.screenshots", "");
@@ -52,7 +52,7 @@ final class WebPageTest {
         cluster = new LoadCluster(directory.resolve(MARKUP));
         browser = new Browser(chromium.get(), directory.resolve("browser"));
         browser.show(1100, 900, false);
-        // Browsers that ask for the server are sent to the page.
+        // The server redirects browsers from its root to the UI.
         browser.open("http://" + cluster.onebox().layout().metaServers().get(0));
     }
 

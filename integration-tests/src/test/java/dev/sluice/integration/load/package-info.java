@@ -1,4 +1,4 @@
-/** Loads on whole clusters in this process: the promises of behaviours.md, section B. */
+/** Tests of loads, checkpoints and epochs on in-process clusters. Start with {@link dev.sluice.integration.load.BulkLoadTest}. */
 @NullMarked
 package dev.sluice.integration.load;
 

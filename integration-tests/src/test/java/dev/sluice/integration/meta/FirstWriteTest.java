@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A primary that is named serves, also for a client that looks for primaries once and gives up on the first refusal. */
+/** Tests that an advertised primary already accepts writes, even from a client that never retries. */
 final class FirstWriteTest {
     private static final int REPLICAS = 3;
     private static final int PARTITIONS = 16;

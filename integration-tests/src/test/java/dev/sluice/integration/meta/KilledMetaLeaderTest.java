@@ -48,9 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader of three meta servers is killed with {@code kill -9} again and again, while an administrator changes an app and a
- * load runs into it.
- * {@code -Dsluice.leader.rounds=…} does it more often.
+ * Repeatedly kills the leader of three meta servers with {@code kill -9} while an admin client changes an app and a load runs. {@code
+ * -Dsluice.leader.rounds=…} sets the number of rounds.
  */
 @Tag("long")
 final class KilledMetaLeaderTest {
@@ -73,7 +72,7 @@ final class KilledMetaLeaderTest {
     private OneboxProcesses processes;
     private SluiceClient client;
     private AdminClient admin;
-    /** Asks single servers, and gives up soon. */
+    /** A client with a short timeout, for probing individual servers. */
     private SluiceClient probe;
 
     @BeforeEach
@@ -89,7 +88,7 @@ final class KilledMetaLeaderTest {
         appId = admin.createApp(APP, PARTITIONS, 1, Map.of(), false);
     }
 
-    /** 2 MB, of which each round sees little. */
+    /** Starts a 2 MB load, throttled so that it outlasts all rounds. */
     private void startLoad() throws Exception {
         StringBuilder rows = new StringBuilder("hash_key,value\n");
         Random random = new Random(1);
@@ -148,7 +147,7 @@ final class KilledMetaLeaderTest {
             processes.startMetaServer(leader);
             int next = awaitLeader();
             assertThat(next).isNotEqualTo(leader);
-            // Whoever leads before and after another was asked leads meanwhile.
+            // A server that leads before and after another is queried was also the leader in between.
             for (int other = 0; other < layout.metaServers().size(); other++) {
                 if (other != next) {
                     assertThat(leads(next) && leads(other) && leads(next)).isFalse();
@@ -187,7 +186,7 @@ final class KilledMetaLeaderTest {
         return -1;
     }
 
-    /** A server that does not answer does not lead. */
+    /** An unresponsive server counts as not leading. */
     private boolean leads(int index) {
         HostPort server = layout.metaServers().get(index);
         try {

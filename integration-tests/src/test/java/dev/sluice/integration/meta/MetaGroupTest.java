@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three meta servers and three replica servers under writes, while one of them ends or replicas move. */
+/** Tests three meta servers and three replica servers under writes, while a server stops or replicas move. */
 @Tag("long")
 final class MetaGroupTest {
     private static final String APP = "orders";
@@ -82,7 +82,7 @@ final class MetaGroupTest {
             admin.awaitHealthy("later", (int) PATIENCE.toMillis());
             assertThat(id).isGreaterThan(1);
             awaitWrites(writer, 50);
-            // The new leader took every node as heard just now: nobody lost a place.
+            // The new leader assumed a fresh heartbeat from every node, so no configuration changed.
             assertThat(configurations()).allMatch(partition -> partition.getBallot() == 1);
 
             onebox.startMetaServer(layout.metaServers().indexOf(leader));
@@ -123,7 +123,7 @@ final class MetaGroupTest {
             HostPort next =
                     Wire.hostPort(configurations().get(0).getSecondaries().get(0));
             admin.operations().move(first, BalancerRequestType.MOVE_PRIMARY, old, next);
-            // None is named until the next one serves.
+            // No primary is advertised until the new one is serving.
             await().atMost(PATIENCE)
                     .ignoreExceptions()
                     .until(() -> primaryOf(first).equals(next));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three meta servers that write an image, and start from it. */
+/** Tests that three meta servers write meta images and restart from them. */
 @Tag("long")
 final class MetaImagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -46,7 +46,7 @@ final class MetaImagesTest {
             admin.awaitHealthy("orders", (int) PATIENCE.toMillis());
             admin.dropApp("gone", 3_600);
 
-            // Images begin once the cluster writes the format version that has them.
+            // Images are enabled only once the cluster has reached a format version that supports them.
             writeImage(admin, 1);
             admin.createApp("later", 1, 1, Map.of(), false);
             admin.awaitHealthy("later", (int) PATIENCE.toMillis());

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The leader of three meta servers is replaced, and another loses its disk, while an administrator changes an app. */
+/** Replaces the meta leader and wipes another member's disk while an admin client keeps changing an app. */
 @Tag("long")
 final class MetaMembersTest {
     private static final String APP = "orders";
@@ -108,7 +108,7 @@ final class MetaMembersTest {
         ending = true;
         assertThat(changing).succeedsWithin(PATIENCE);
         assertThat(admin.app(APP).getEnvs()).containsEntry(ENV, String.valueOf(changes.get()));
-        // The replica server was told of the first three only.
+        // The replica server was configured with the original three meta servers only.
         await().atMost(PATIENCE)
                 .ignoreException(ClientException.class)
                 .until(() -> admin.listNodes().containsValue(NodeStatus.NS_ALIVE));
@@ -119,7 +119,7 @@ final class MetaMembersTest {
         return HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", ""));
     }
 
-    /** Knows the first servers only, of which one may be gone. */
+    /** Runs a shell command that is given only the original meta servers, one of which may be gone. */
     private String shell(String line) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All meta servers lost their disks: the cluster comes back from what the replica servers hold. */
+/** Tests rebuilding the meta state from the replica servers after all meta servers have lost their disks. */
 @Tag("long")
 final class RecoverTest {
     private static final int REPLICAS = 3;

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Writes one row after the other, until it is closed, and knows which were acknowledged. */
+/** Writes rows sequentially in the background until closed, and records which were acknowledged. */
 public final class Writer implements AutoCloseable {
     private final Table table;
     private final Map<Integer, Long> acknowledgedAtNs = new ConcurrentHashMap<>();
@@ -52,12 +52,12 @@ public final class Writer implements AutoCloseable {
         return lastNs.get();
     }
 
-    /** The longest time between two acknowledgements until now. */
+    /** Returns the longest interval between two acknowledgments so far. */
     public long longestGapMs() {
         return longestGapNs.get() / 1_000_000;
     }
 
-    /** Ends writing, and reads all back that was acknowledged. */
+    /** Stops writing and verifies every acknowledged row. */
     public void endAndReadBack() throws InterruptedException {
         close();
         synchronized (failures) {

@@ -1,4 +1,4 @@
-/** The meta group and what it does with partitions, on whole clusters in this process. */
+/** Tests of meta failover, membership and recovery. Start with {@link dev.sluice.integration.meta.MetaGroupTest}. */
 @NullMarked
 package dev.sluice.integration.meta;
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What the manual says that an app holds. */
+/** A reference model of an app's contents, as the manual specifies them. */
 final class AppModel {
     /**
      * What a generation holds, or an app checkpoint of it.

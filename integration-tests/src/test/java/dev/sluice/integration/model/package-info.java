@@ -1,4 +1,4 @@
-/** Seeded sequences of operations on a cluster with the real engine, compared with plain maps. */
+/** Model-based tests of seeded operation sequences. Start with {@link dev.sluice.integration.model.ModelTest}. */
 @NullMarked
 package dev.sluice.integration.model;
 

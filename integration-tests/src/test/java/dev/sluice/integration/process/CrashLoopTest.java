@@ -48,8 +48,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real processes are killed with {@code kill -9} and stopped for longer than their lease, one every few seconds, while clients
- * read and write. {@code -Dsluice.crash.rounds=…} runs more rounds, {@code -Dsluice.seed=…} the same choices again.
+ * Every few seconds, kills a server with {@code kill -9} or suspends it past its lease, while clients read and write. {@code
+ * -Dsluice.crash.rounds=…} sets the number of rounds, and {@code -Dsluice.seed=…} repeats the random choices.
  */
 @Tag("long")
 final class CrashLoopTest {
@@ -74,7 +74,7 @@ final class CrashLoopTest {
 
     @BeforeEach
     void startProcesses() throws Exception {
-        // One attempt only: what it timed out on is in doubt, and no second one hides that.
+        // No retries: a timed-out operation has an unknown outcome, which a retry would hide.
         cluster = ProcessCluster.start(
                 directory,
                 PARTITIONS,
@@ -106,7 +106,7 @@ final class CrashLoopTest {
             long beganNanos = System.nanoTime();
             int before = acknowledged.size();
             disturb(random, round == 0);
-            // A busy machine takes longer to come back: the next blow falls once writes are acknowledged again.
+            // Recovery is slower on a busy machine, so inject the next fault only once writes succeed again.
             awaitWrites(before);
             await().atMost(PATIENCE)
                     .pollInterval(POLL)
@@ -131,9 +131,9 @@ final class CrashLoopTest {
     }
 
     /**
-     * One server is killed and started again, or a replica server stands still for longer than its lease.
+     * Kills and restarts one server, or suspends a replica server for longer than its lease.
      *
-     * @param standsStill that this is to happen; chance decides otherwise
+     * @param standsStill true to force a suspension; otherwise the fault is random
      */
     private void disturb(Random random, boolean standsStill) throws IOException, InterruptedException {
         OneboxProcesses processes = cluster.processes();
@@ -150,7 +150,7 @@ final class CrashLoopTest {
                         .pollInterval(POLL)
                         .ignoreException(ClientException.class)
                         .until(() -> cluster.admin().listNodes().get(server) != NodeStatus.NS_ALIVE);
-                // Others have taken over: what it still answered from its own rows would be old.
+                // Wait for writes after the failover, so that any read this server still serves would be stale.
                 awaitWrites(acknowledged.size());
             } finally {
                 signal("-CONT", pid);
@@ -175,7 +175,7 @@ final class CrashLoopTest {
         history.add(key, new Operation(name, kind, begunAt, done ? System.nanoTime() : Operation.NEVER));
     }
 
-    /** False if the outcome is in doubt. */
+    /** Returns false if the outcome is unknown. */
     private static boolean succeeds(Runnable call) {
         try {
             call.run();
@@ -192,7 +192,7 @@ final class CrashLoopTest {
         return value.map(found -> new String(found, UTF_8)).orElse(null);
     }
 
-    /** Does one thing after the other, with short pauses. */
+    /** Runs random operations sequentially, with short pauses. */
     private final class Client {
         private final String name;
         private final Random random;

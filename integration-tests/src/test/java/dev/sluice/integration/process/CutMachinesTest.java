@@ -36,16 +36,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three machines, each with a meta server, a replica server and a client. One after the other is cut off from the two others,
- * stopped, or killed, for longer than leases last, while all clients go on, and one loads file sets as well. {@code -Dsluice.machines.rounds=…} runs more rounds,
- * {@code -Dsluice.seed=…} the same choices again.
+ * Runs three simulated machines, each with a meta server, a replica server and a client. Each in turn is partitioned, suspended or killed
+ * for longer than a lease, while all clients keep running and one also loads file sets. {@code -Dsluice.machines.rounds=…} sets the number
+ * of rounds, and {@code -Dsluice.seed=…} repeats the random choices.
  */
 @Tag("long")
 final class CutMachinesTest {
     private static final int MACHINES = 3;
     private static final int PARTITIONS = 6;
     private static final int ROUNDS = Integer.getInteger("sluice.machines.rounds", 3);
-    /** Until the others have taken over, and some more. */
+    /** The duration of a fault, somewhat longer than a failover takes. */
     private static final long ROUND_MS = 7_000;
 
     private static final long LEASE_MS = 2_000;
@@ -75,7 +75,7 @@ final class CutMachinesTest {
                     Collections.shuffle(turns, random);
                 }
                 int machine = turns.remove(0);
-                // Each is cut off once before anything else happens: so the leader of the meta servers is among them.
+                // Partition every machine once first, so that the meta leader is certain to be hit.
                 Trouble trouble =
                         round < MACHINES ? Trouble.CUT_OFF : Trouble.values()[random.nextInt(Trouble.values().length)];
                 System.out.println("round " + round + ": machine " + (machine + 1) + " is " + trouble);
@@ -105,8 +105,8 @@ final class CutMachinesTest {
     }
 
     /**
-     * What all clients did. A write whose outcome nobody knows, and whose value nobody saw, says nothing: there are so many of
-     * them that no search would end.
+     * Returns the history of all clients. Writes with an unknown outcome whose value was never read are dropped: they carry no information,
+     * and are numerous enough to make the search intractable.
      */
     private History history() {
         Set<String> seen = new HashSet<>();
@@ -126,7 +126,7 @@ final class CutMachinesTest {
     }
 
     private OneboxLayout layout(Machines machines) {
-        // As short a grace as there may be: what serves for too long is found out all the sooner.
+        // The minimum grace period makes a server that serves past its lease easiest to catch.
         return new OneboxLayout(
                 directory.resolve("cluster"),
                 servers(machines, 34601),
@@ -142,7 +142,7 @@ final class CutMachinesTest {
                 .toList();
     }
 
-    /** What happens to a machine. */
+    /** The faults injected into a machine. */
     private enum Trouble {
         CUT_OFF {
             @Override
@@ -197,7 +197,7 @@ final class CutMachinesTest {
         }
     }
 
-    /** A client on each machine, and what they say. */
+    /** The client process of each machine, and its output. */
     private final class Clients implements AutoCloseable {
         private final List<Process> processes = new ArrayList<>();
         private final List<CompletableFuture<Void>> read = new ArrayList<>();
@@ -207,7 +207,7 @@ final class CutMachinesTest {
             try {
                 for (int machine = 0; machine < MACHINES; machine++) {
                     start(machines, machine, seed);
-                    // The first one makes the app, once nine processes have started.
+                    // The first client creates the app, and has to wait for all servers to start.
                     awaitWrites(WRITES_PER_ROUND, START, machine);
                 }
             } catch (IOException | RuntimeException | Error e) {
@@ -222,7 +222,7 @@ final class CutMachinesTest {
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                     "-Xmx128m",
                     "-XX:+UseSerialGC"));
-            // No more: what a JVM says of its options would stand between the lines of the client.
+            // No other options, because JVM warnings about them would mix with the client's output.
             command.add("-XX:TieredStopAtLevel=1");
             command.addAll(List.of("-cp", System.getProperty("java.class.path"), MachineClient.class.getName()));
             command.addAll(List.of(
@@ -268,7 +268,7 @@ final class CutMachinesTest {
             }
         }
 
-        /** Waits until each of these has written some more. */
+        /** Waits until the client on each of these machines has completed more writes. */
         private void awaitWrites(int... machines) {
             awaitWrites(WRITES_PER_ROUND, PATIENCE, machines);
         }
@@ -290,7 +290,7 @@ final class CutMachinesTest {
             }
         }
 
-        /** Has all of them read what is there, and waits for their end. */
+        /** Tells all clients to do their final reads, and waits for them to exit. */
         private void finish() throws IOException, InterruptedException {
             for (Process process : processes) {
                 process.getOutputStream().close();

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * B.2, B.9: the meta server ends as by kill -9 before and after each durable step of a load, at one point in each load; started
- * again, it finds what the journal says, and the load ends well.
+ * B.2, B.9: halts the meta server, as kill -9 would, before and after each durable step of a load, at one point per load. After a restart
+ * it recovers from the journal and the load succeeds.
  */
 @Tag("long")
 final class HaltedLeaderTest {
@@ -40,10 +40,10 @@ final class HaltedLeaderTest {
     private static final String FAULT_POINT = "meta.fault-point";
     private static final String BEFORE_MANIFESTS = "load.before-pin-manifests";
 
-    /** A load goes by itself from one to the other. */
+    /** The steps that a load takes automatically. */
     private static final List<String> BY_ITSELF =
             List.of("start", "pin-manifests", "note-staged", "publish", "decide-result", "end");
-    /** An operator asks for a pause first, or for a restart after one. */
+    /** The steps that need an operator to request a pause or a restart. */
     private static final List<String> OF_A_PAUSE = List.of("ask-pause", "pause", "restart");
 
     private static final String CLEAR = "clear";
@@ -53,7 +53,7 @@ final class HaltedLeaderTest {
 
     @Test
     void aLeaderThatHaltsAtAStepOfALoadFindsItsWayFromTheJournal() throws Exception {
-        // Rows are read while no leader answers beats, so the lease is longer than a meta server takes to start.
+        // Rows are read while the meta server is down, so the lease must outlast its restart.
         Map<String, String> options = Map.of(
                 "meta_server.allow_fault_points", "true",
                 "meta_server.node_lease_ms", "60000",
@@ -81,7 +81,7 @@ final class HaltedLeaderTest {
         List<CompletableFuture<Void>> asked = new ArrayList<>();
         boolean pauses = OF_A_PAUSE.contains(step);
         if (pauses) {
-            set(cluster, BEFORE_MANIFESTS, "hold"); // so that the pause does not come too late
+            set(cluster, BEFORE_MANIFESTS, "hold"); // so that the pause arrives in time
         }
         if (BY_ITSELF.contains(step)) {
             asked.add(ask(() -> cluster.admin().startBulkLoad(source)));
@@ -97,8 +97,7 @@ final class HaltedLeaderTest {
         }
         if (step.equals(CLEAR)) {
             cluster.awaitStatus(LoadStatus::isEnded);
-            asked.add(
-                    ask(() -> cluster.admin().clearBulkLoad(APP))); // the client goes on asking until it has an answer
+            asked.add(ask(() -> cluster.admin().clearBulkLoad(APP))); // the client retries until answered
         }
 
         awaitHalted(cluster, point);
@@ -121,7 +120,7 @@ final class HaltedLeaderTest {
                 .join();
     }
 
-    /** Asks for what was not recorded before the halt once more, until the load has ended. */
+    /** Repeats the requests that were not journaled before the halt, and waits for the load to end. */
     private static void awaitTheEnd(ProcessCluster cluster, String point, LoadSource source) {
         if (point.equals("load.before-start")) {
             assertThat(cluster.awaitStatus(status -> true).loading()).as(point).isFalse();
@@ -155,7 +154,7 @@ final class HaltedLeaderTest {
         assertThat(Files.readString(log)).contains("Fault point " + point + ": the process halts");
     }
 
-    /** What is asked for here may get no answer: the leader halts on it. */
+    /** Sends a request asynchronously. It may get no response, because it can make the leader halt. */
     private static CompletableFuture<Void> ask(Runnable question) {
         return CompletableFuture.runAsync(question).exceptionally(failure -> {
             LOG.info("No answer, or a refusal", failure);

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** B.2, B.9, S4.6: servers end as by kill -9 at the durable steps of a load, two in each load, and every load ends well. */
+/** B.2, B.9, S4.6: two replica servers per load halt, as by kill -9, at its durable steps, and every load still succeeds. */
 @Tag("long")
 final class HaltedServersTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 1_000;
     private static final String FAULT_POINT = "replica.fault-point";
 
-    /** Points at which two different servers halt in the same load, in the order in which a load comes to them. */
+    /** The fault points at which two different servers halt in one load, in the order that the load reaches them. */
     private record Halts(String first, String second) {}
 
     private static final List<Halts> LOADS = List.of(

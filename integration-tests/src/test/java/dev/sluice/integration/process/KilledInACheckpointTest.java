@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** S1.2: who writes a checkpoint, the primary and the meta leader are killed while it is written and restored; both come to their end. */
+/** S1.2: a checkpoint and its restore both complete although the writer, the primary and the meta leader are killed. */
 @Tag("long")
 final class KilledInACheckpointTest {
     private static final int PARTITIONS = 2;
@@ -66,7 +66,7 @@ final class KilledInACheckpointTest {
         String directoryOfCheckpoints = directory.resolve("checkpoints").toString();
 
         throttleTo(200_000);
-        // A new cluster writes the first format version until it has heard of all servers.
+        // A new cluster uses the first format version until all servers have registered.
         await().atMost(PATIENCE)
                 .ignoreException(ClientException.class)
                 .until(() -> cluster.admin().checkpoints().start(APP, directoryOfCheckpoints) > 0);
@@ -88,7 +88,7 @@ final class KilledInACheckpointTest {
         throttleTo(400_000);
         int copyId = cluster.admin().checkpoints().restore(COPY, CheckpointSource.newest(directoryOfCheckpoints));
         awaitLoad(status -> status.downloadPercent() > 0);
-        // Of the new app, whose members have other roles than those of the saved one.
+        // Query the new app, whose replica roles differ from those of the source app.
         var members = await().atMost(PATIENCE)
                 .until(
                         () -> cluster.admin().queryConfig(COPY).getPartitions().get(0),

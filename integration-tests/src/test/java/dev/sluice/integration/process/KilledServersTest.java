@@ -34,8 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * B.2, B.9, S4.1: servers are killed in the middle of a load, and it goes on by itself to the same end. S4.2: they start as for the
- * first time.
+ * B.2, B.9, S4.1: a load completes automatically although servers are killed during it. S4.2: the servers restart with the same command as
+ * at their first start.
  */
 @Tag("long")
 final class KilledServersTest {
@@ -65,7 +65,7 @@ final class KilledServersTest {
         cluster.close();
     }
 
-    /** How a server starts again that was killed. */
+    /** How a killed server restarts. */
     private enum Return {
         AS_IT_WAS,
         ELSEWHERE_WITH_AN_EMPTY_DISK
@@ -193,7 +193,7 @@ final class KilledServersTest {
         return value;
     }
 
-    /** Rows with values that do not compress, so that a throttle can be felt. */
+    /** Rows with incompressible values, so that the throttle has an effect. */
     private static final class GeneratedRows implements RowSource {
         private int row;
 

@@ -29,17 +29,17 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes from one machine, in a process of its own, and prints a line for each operation. When its input ends it reads
- * every key once more, and ends.
+ * A client process on one machine that reads and writes, and prints one line per operation. At the end of its standard input it reads every
+ * key once more and exits.
  *
- * <p>The clients of all machines use the same keys, and other ones every few seconds: writes whose outcome nobody knows pile up
- * otherwise, until no history can be judged.
+ * <p>All clients share the same keys and switch to new ones every few seconds. Otherwise writes with an unknown outcome would accumulate
+ * until the history could no longer be checked.
  */
 final class MachineClient {
     private static final int KEYS = 8;
     private static final long KEYS_CHANGE_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PACE_MS = 10;
-    /** One operation in so many is a write. */
+    /** On average one in this many operations is a write. */
     private static final int READS_PER_WRITE = 10;
 
     private static final int UNDER_WAY_MAX = 200;
@@ -50,7 +50,7 @@ final class MachineClient {
             .withoutRepeatedWrites();
     private static final String NOTHING = "-";
 
-    /** What a client did; in one line of text. */
+    /** One operation and its key, serialized as a line of text. */
     record Line(String key, Operation operation) {
         static Line parse(String text) {
             String[] words = text.split(" ", -1);
@@ -89,8 +89,8 @@ final class MachineClient {
     /**
      * Runs the client.
      *
-     * @param arguments the meta servers, the name of the client, its seed, how many partitions to make, 0 for none, and for one
-     *     that loads as well a directory for its file sets
+     * @param arguments meta servers, client name, seed, partition count of the app to create (0 for none), and optionally a directory for
+     *     file sets, which makes the client run loads too
      */
     public static void main(String[] arguments) throws Exception {
         Logging.QUIET.use();
@@ -111,7 +111,7 @@ final class MachineClient {
         ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
         var unused = pace.scheduleWithFixedDelay(this::operate, 0, PACE_MS, TimeUnit.MILLISECONDS);
         while (System.in.read() >= 0) {
-            // Only its end says something.
+            // Wait for EOF.
         }
         if (loads != null) {
             loads.stop();
@@ -128,7 +128,7 @@ final class MachineClient {
         }
     }
 
-    /** On a thread of their own: one takes seconds. */
+    /** Runs the loads on a dedicated thread, because each takes seconds. */
     private static CompletableFuture<?> begin(MachineLoads loads) {
         return CompletableFuture.runAsync(
                 () -> {
@@ -141,7 +141,7 @@ final class MachineClient {
                 task -> new Thread(task, MachineLoads.NAME).start());
     }
 
-    /** Those that are used now, and while a load that begins now is under way. */
+    /** Returns the current and the next key set, which cover a load that starts now. */
     private static List<String> keysOfNow() {
         long now = keysOf(System.nanoTime());
         return LongStream.rangeClosed(now, now + 1)
@@ -150,7 +150,7 @@ final class MachineClient {
                 .toList();
     }
 
-    /** Begins one, and does not wait for it: what cannot be reached must not keep it from what can. */
+    /** Starts an operation without waiting, so that an unreachable partition does not block the reachable ones. */
     private void operate() {
         String key = key(keysOf(System.nanoTime()), random.nextInt(KEYS));
         if (!underWay.tryAcquire()) {
@@ -160,7 +160,7 @@ final class MachineClient {
                 random.nextInt(READS_PER_WRITE) == 0 ? write(key, Long.toHexString(random.nextLong())) : read(key);
         var unused = ended.whenComplete((done, failure) -> {
             if (failure != null) {
-                // What no client should ever see.
+                // An exception that a client must never see.
                 failure.printStackTrace();
                 System.exit(1);
             }
@@ -184,7 +184,7 @@ final class MachineClient {
         });
     }
 
-    /** False if the outcome is in doubt. */
+    /** Prints the operation. Returns false if its outcome is unknown. */
     private boolean print(String key, Operation.Kind kind, long begunAt, @Nullable Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause != null && !(cause instanceof ClientException)) {
@@ -195,7 +195,7 @@ final class MachineClient {
         return cause == null;
     }
 
-    /** What was acknowledged is still there. */
+    /** Reads every key, so that a lost acknowledged write shows up in the history. */
     private void readAll() {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         for (long keys = firstKeys; keys <= keysOf(System.nanoTime()); keys++) {

@@ -34,11 +34,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads one file set after the other, from one machine. A set has rows of its own, and some that all clients write: for these a
- * load is a write of each.
+ * Runs loads back to back from one machine. Each set has unique rows plus the keys that all clients write, for which the load counts as a
+ * write in the history.
  */
 final class MachineLoads {
-    /** In the place of a client's name. */
+    /** The client name under which loads appear in the history. */
     static final String NAME = "loads";
 
     private static final int ROWS = 60;
@@ -52,7 +52,7 @@ final class MachineLoads {
     private enum Outcome {
         WHOLE,
         NOTHING,
-        /** The answer to its start was lost. */
+        /** The start request got no successful response. */
         IN_DOUBT
     }
 
@@ -63,9 +63,9 @@ final class MachineLoads {
     }
 
     /**
-     * Loads until {@link #stop}, and waits for the end of the last one.
+     * Runs loads until {@link #stop} is called and the last load has ended.
      *
-     * @param shared keys that all clients write now
+     * @param shared supplies the keys that the clients are currently writing
      */
     void run(Supplier<List<String>> shared, Consumer<MachineClient.Line> heard) throws Exception {
         while (!stopped) {
@@ -87,7 +87,7 @@ final class MachineLoads {
         stopped = true;
     }
 
-    /** Throws if one of them is there in part, or is not what its end said; once all have ended. */
+    /** Throws if any load is partly visible or contradicts its reported outcome. Call it after all loads have ended. */
     void requireAllOrNothing(Table table) {
         for (int number = 0; number < outcomes.size(); number++) {
             int load = number;
@@ -112,7 +112,7 @@ final class MachineLoads {
 
     private static boolean isThere(Table table, byte[] key) {
         return await().atMost(PATIENCE)
-                // There are thousands: none may wait before its first try.
+                // There are thousands of reads, so skip the initial poll delay.
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptions()
                 .until(() -> table.get(key, bytes("")).join(), found -> true)

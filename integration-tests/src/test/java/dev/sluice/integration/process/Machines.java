@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What passes for machines on a switch: network namespaces, each with an address of its own, that reach each other and nothing
- * else. The switch lies in a namespace too, so that the network of the host is not touched.
+ * Simulates machines on a switch with network namespaces, which have their own addresses and can reach only each other. The bridge has its
+ * own namespace too, so the host's network is not modified.
  *
- * <p>A namespace lives as long as a process in it. The one that holds it ends when its input does, so nothing is left behind
- * however this process ends.
+ * <p>Each namespace is kept alive by a holder process that exits when its standard input closes, so nothing is left behind even if this
+ * process is killed.
  */
 final class Machines implements AutoCloseable {
     private static final Path HOST = Path.of("/proc/self/ns/net");
     private static final long COMMAND_S_MAX = 20;
 
-    /** The first holds the switch, the others are the machines. */
+    /** The first process holds the switch's namespace, and the others those of the machines. */
     private final List<Process> holders = new ArrayList<>();
 
     private Machines() {}
 
-    /** Why there can be no machines here; empty if there can. */
+    /** Returns why namespaces cannot be created on this host, or an empty string if they can. */
     static String obstacle() {
         try (Machines probe = start(1)) {
             probe.unplug(0);
@@ -36,7 +36,7 @@ final class Machines implements AutoCloseable {
         }
     }
 
-    /** Starts so many, which all reach each other. */
+    /** Starts {@code count} connected machines. */
     static Machines start(int count) throws IOException {
         Machines machines = new Machines();
         try {
@@ -53,22 +53,22 @@ final class Machines implements AutoCloseable {
         }
     }
 
-    /** The address of a machine, from 0 up. */
+    /** Returns the address of the machine with the given zero-based index. */
     String address(int machine) {
         return "10.77.0." + (machine + 1);
     }
 
-    /** The words before a command that run it on that machine. */
+    /** Returns the command prefix that runs a command on the machine. */
     List<String> within(int machine) {
         return enter(holders.get(machine + 1));
     }
 
-    /** From here on nothing passes between that machine and the others, and nobody is told. */
+    /** Partitions the machine from the others. Packets are dropped silently. */
     void unplug(int machine) throws IOException {
         in(0, "ip", "link", "set", port(machine), "nomaster");
     }
 
-    /** The machine reaches the others again. */
+    /** Reconnects the machine. */
     void plug(int machine) throws IOException {
         in(0, "ip", "link", "set", port(machine), "master", "switch");
     }
@@ -103,7 +103,7 @@ final class Machines implements AutoCloseable {
         if (!"held".equals(said)) {
             throw new IOException("unshare --net: " + said);
         }
-        // What is done in a namespace must never be done in that of the host.
+        // Make sure that later commands can never affect the host's namespace.
         Path namespace = Path.of("/proc/" + holder.pid() + "/ns/net");
         if (Files.readSymbolicLink(namespace).equals(Files.readSymbolicLink(HOST))) {
             throw new IOException("unshare --net made no namespace of its own");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code sluice onebox} as a person runs it: the line that says ready, SIGTERM, and the same data at the next start. */
+/** Tests {@code sluice onebox} as a process: its ready line, shutdown on SIGTERM, and data after a restart. */
 @Timeout(120)
 final class OneboxCommandTest {
     @TempDir
@@ -45,7 +45,7 @@ final class OneboxCommandTest {
         }
     }
 
-    /** What the shell sees of a process that SIGTERM ended: 128 + 15. */
+    /** The exit code of a process terminated by SIGTERM: 128 + 15. */
     private static final int SIGTERM = 143;
 
     private RunningCommand onebox(HostPort meta, HostPort replica) throws IOException {

@@ -62,7 +62,7 @@ final class ProcessCluster implements AutoCloseable {
         awaitHealthy();
     }
 
-    /** Starts it and waits until the app is healthy. */
+    /** Starts the cluster and waits until the app is healthy. */
     static ProcessCluster start(Path directory, int partitions, Map<String, String> options, ClientOptions client)
             throws IOException {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICAS)
@@ -90,7 +90,7 @@ final class ProcessCluster implements AutoCloseable {
         return processes;
     }
 
-    /** Starts a replica server that was killed, with an empty disk and under another address. */
+    /** Restarts a killed replica server with an empty disk and a new address. */
     void startElsewhere(int index) throws IOException {
         new LocalFileSystem().deleteTree(processes.replicaDirectory(index));
         List<HostPort> servers = new ArrayList<>(layout.replicaServers());
@@ -123,7 +123,7 @@ final class ProcessCluster implements AutoCloseable {
         return LoadSource.merge(APP, "here", OneboxLayout.PROVIDER, root.toString());
     }
 
-    /** Runs a remote command that answers "ok". */
+    /** Runs a remote command and asserts that it returns "ok". */
     void command(HostPort server, String command, String... arguments) {
         assertThat(admin().remoteCommand(server, command, List.of(arguments)))
                 .as("%s %s", command, List.of(arguments))
@@ -157,7 +157,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** What the replicas of a server keep that was fetched for a load. */
+    /** Returns the staged load files of a server's replicas. */
     List<String> staged(int server) throws IOException {
         try (Stream<Path> paths = Files.walk(processes.replicaDirectory(server))) {
             return paths.map(Path::toString)

@@ -2,9 +2,9 @@ package dev.sluice.integration.process;
 
 import java.util.List;
 
-/** For processes that live for seconds. */
+/** JVM options that speed up short-lived test processes. */
 public final class QuickStart {
-    /** Most of those seconds would go into the second compiler, and into checks of classes that were compiled a moment ago. */
+    /** Disables the C2 compiler and bytecode verification, which would otherwise dominate the run time. */
     public static final List<String> JVM_OPTIONS =
             List.of("-XX:TieredStopAtLevel=1", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
 

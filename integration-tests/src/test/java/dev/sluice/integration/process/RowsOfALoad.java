@@ -6,7 +6,7 @@ import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that no load of another number has. */
+/** Generates rows whose keys are unique to one load number. */
 final class RowsOfALoad implements RowSource {
     static final byte[] VALUE = bytes("loaded");
 

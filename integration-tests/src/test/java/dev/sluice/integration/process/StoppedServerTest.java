@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** An operator takes a replica server away: SIGTERM, then {@code forget_node}. */
+/** Tests decommissioning a replica server with SIGTERM followed by {@code forget_node}. */
 @Tag("long")
 final class StoppedServerTest {
-    /** Whoever waits for one of these does not get a write through in time. */
+    /** Timeouts so long that a write fails if the cluster waits for either of them. */
     private static final Map<String, String> LONG_WAITS =
             Map.of("meta_server.node_grace_ms", "60000", "replication.prepare_timeout_ms_for_secondaries", "60000");
 

@@ -1,4 +1,4 @@
-/** What only real processes show: kill -9, restarts, signals. */
+/** Tests with real processes, signals and restarts. Start with {@link dev.sluice.integration.process.ProcessCluster}. */
 @NullMarked
 package dev.sluice.integration.process;
 

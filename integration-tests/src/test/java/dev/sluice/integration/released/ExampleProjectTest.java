@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The project in {@code client/example} is compiled and runs with what its one dependency brings: the packed client, and the
- * libraries that the client's published POM names.
+ * Compiles and runs the project in {@code client/example} with only its one dependency: the packaged client jar and the libraries that its
+ * published POM lists.
  */
 @Timeout(180)
 @Tag("long")
 final class ExampleProjectTest {
     private static final Path PROJECT = Path.of("..");
-    /** Of Netty's modules each needs others. */
+    /** Matches Netty as a whole, because its modules depend on each other. */
     private static final Pattern LIBRARY =
             Pattern.compile("<artifactId>(netty|[a-z0-9-]+)[^<]*</artifactId><version>@");
 
@@ -130,7 +130,7 @@ final class ExampleProjectTest {
         }
     }
 
-    /** Of this test's class path what the POM names. */
+    /** Returns the jars on this test's class path that the POM lists. */
     private static List<Path> libraries() throws IOException {
         List<String> names = LIBRARY.matcher(Files.readString(PROJECT.resolve("dist/src/maven/sluice-client.pom")))
                 .results()

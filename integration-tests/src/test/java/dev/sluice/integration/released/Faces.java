@@ -30,8 +30,8 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * All that scripts and tools can name: commands, their options, options of servers, remote commands, HTTP routes and meters, a
- * line each. Runs by itself with the classes of any release, which is how its list is recorded.
+ * Lists everything that scripts and tools can refer to by name, one per line: commands, command options, server options, remote commands,
+ * HTTP routes and metrics. It runs standalone against any release's classes, to record that release's list.
  */
 final class Faces {
     private static final int PATIENCE_MS = 120_000;
@@ -40,13 +40,13 @@ final class Faces {
 
     private Faces() {}
 
-    /** Writes the list of the classes that it runs with. */
+    /** Writes the list for the classes on the class path. */
     public static void main(String[] arguments) throws Exception {
         Files.write(Path.of(arguments[0]), of(Files.createTempDirectory("sluice-faces")));
         System.exit(0);
     }
 
-    /** @param directory for a small cluster, which is asked what it has */
+    /** @param directory for a small cluster, which is queried for its commands, routes and metrics */
     static SortedSet<String> of(Path directory) throws Exception {
         Faces faces = new Faces();
         faces.addCommands("sluice", new CommandLine(make("dev.sluice.dist.Sluice")));

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scripts and tools that were written for an earlier release find all that they name. More may have come. */
+/** Checks that every command, option, route and metric of an earlier release still exists. Additions are allowed. */
 final class FacesTest {
     @TempDir
     private Path directory;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs that were written for an earlier release compile and link with the classes of today. */
+/** Checks that the Java API is source and binary compatible with earlier releases. */
 @Tag("long")
 final class JavaApiTest {
     /** Releases up to this format had no {@link ApiList}: every public type of the packages below was API. */
@@ -111,7 +111,7 @@ final class JavaApiTest {
                 .map(member -> each.getFullyQualifiedName() + ": " + member.getCompatibilityChanges() + " " + member);
     }
 
-    /** The module of a class: its jar, or one that is made of its directory. */
+    /** Returns the jar of a class's module, building one if the class was loaded from a directory. */
     private Path jarOf(Class<?> member) throws IOException, URISyntaxException {
         Path place = Path.of(
                 member.getProtectionDomain().getCodeSource().getLocation().toURI());

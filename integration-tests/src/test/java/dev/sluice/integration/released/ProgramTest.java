@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A program that was compiled with an earlier release runs against this cluster: with the classes that it was compiled with, as
- * an application that nobody touched, and with those of today.
+ * Runs a program compiled against an earlier release on the current cluster, first with that release's libraries, like an unmodified
+ * application, and then with the current ones.
  */
 @Tag("long")
 final class ProgramTest {

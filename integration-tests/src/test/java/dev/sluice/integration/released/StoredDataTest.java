@@ -51,11 +51,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Opens the data of a cluster as each format version left it, stopped or killed, and goes on with it. {@code released/make}
- * makes such data, and {@code StoredData} there says which apps it has.
+ * Opens and uses the data that a stopped or killed cluster of each format version left behind. {@code released/make} generates the data,
+ * and {@code StoredData} there defines its apps.
  */
 final class StoredDataTest {
-    /** The data names these addresses, on which nobody else listens. */
+    /** The stored data contains this address, which no other test uses. */
     private static final String HOST = "127.0.83.1";
 
     private static final List<HostPort> META =
