@@ -351,7 +351,7 @@ final class StoredDataTest {
         return new String(bytes, UTF_8);
     }
 
-    /** By app: hash key and sort key, and their value. */
+    /** Reads the expected rows, keyed by app and then by hash key and sort key. */
     private Map<String, Map<String, String>> expected(String file) throws IOException {
         Map<String, Map<String, String>> apps = new TreeMap<>();
         for (String line : Files.readAllLines(directory.resolve(file))) {

@@ -63,7 +63,7 @@ final class UpgradeTest {
     private static final String SLOW_BYTES_PER_SECOND = "20000";
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    /** As long as an operation may take that meets a restart. */
+    /** Timeouts long enough for an operation to outlast a server restart. */
     private static final ClientOptions CLIENT =
             ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000);
 

@@ -1,4 +1,4 @@
-/** What held at an earlier release holds now: its data opens whole, and what was written against it goes on working. */
+/** Compatibility with earlier releases' data and APIs. Start with {@link dev.sluice.integration.released.StoredDataTest}. */
 @NullMarked
 package dev.sluice.integration.released;
 

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What a cluster with access control lets whom do. */
+/** Tests authorization on a cluster with access control enabled. */
 @Timeout(120)
 class AccessTest {
     private static final byte[] KEY = "key".getBytes(UTF_8);
@@ -260,7 +260,7 @@ class AccessTest {
         }
     }
 
-    /** A client with a certificate of that name; without one for "". */
+    /** Returns a client with a certificate for that name, or without a certificate if the name is empty. */
     private static SluiceClient as(String name) {
         return CLIENTS.computeIfAbsent(name, missing -> {
             try {

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 
-/** An authority of the test's own, and the files of those whom it has given certificates. */
+/** A certificate authority for tests that writes its certificates and keys to files. */
 final class Authority {
     private final Path directory;
     private final X509Bundle root;
@@ -22,17 +22,17 @@ final class Authority {
         Files.writeString(trusted(), root.getCertificatePEM());
     }
 
-    /** What believes this authority. */
+    /** Returns the CA certificate file to use as a trust store. */
     Path trusted() {
         return directory.resolve("authority.pem");
     }
 
-    /** Certificate and key of somebody with that name; those that were given out before are replaced. For servers on loopback too. */
+    /** Issues a certificate and key for the name, replacing earlier ones. It is also valid for a server on the loopback address. */
     TlsSettings issue(String name) throws Exception {
         return issue(name, "CN=" + name + ",O=Sluice", "127.0.0.1");
     }
 
-    /** The same for another address. */
+    /** Issues a certificate for the given subject and IP address. */
     TlsSettings issue(String file, String subject, String address) throws Exception {
         X509Bundle made = new CertificateBuilder()
                 .ecp256()

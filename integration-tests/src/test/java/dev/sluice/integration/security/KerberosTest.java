@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that show who they are by Kerberos, in the steps that those of Pegasus take. */
+/** Tests Kerberos authentication with the SASL negotiation that Pegasus clients use. */
 @Timeout(120)
 class KerberosTest {
     private static final String SERVICE = "sluice/localhost";
@@ -167,7 +167,7 @@ class KerberosTest {
                 .get();
     }
 
-    /** All steps; what the server said last. */
+    /** Runs the full negotiation and returns the server's last response. */
     private NegotiationResponse negotiate(Subject who) throws Exception {
         NegotiationResponse offered = step(NegotiationStatus.SASL_LIST_MECHANISMS, NOTHING);
         assertThat(offered.getStatus()).isEqualTo(NegotiationStatus.SASL_LIST_MECHANISMS_RESP);

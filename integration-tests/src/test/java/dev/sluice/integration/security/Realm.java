@@ -13,7 +13,7 @@ import javax.security.auth.login.LoginContext;
 import org.apache.kerby.kerberos.kerb.KrbException;
 import org.apache.kerby.kerberos.kerb.server.SimpleKdcServer;
 
-/** A Kerberos realm of the test's own, whose tickets come from a server in this process. */
+/** A Kerberos realm for tests, with an in-process KDC. */
 final class Realm implements AutoCloseable {
     private static final String CONFIGURATION = "java.security.krb5.conf";
 
@@ -36,7 +36,7 @@ final class Realm implements AutoCloseable {
         System.setProperty(CONFIGURATION, directory.resolve("krb5.conf").toString());
     }
 
-    /** Makes somebody, and a file with the keys. */
+    /** Creates a principal and returns its keytab. */
     Path keytab(String principal) throws KrbException {
         Path keytab = directory.resolve(principal.replace('/', '-') + ".keytab");
         tickets.createPrincipal(principal + "@" + name, "only-for-this-test");
@@ -44,14 +44,14 @@ final class Realm implements AutoCloseable {
         return keytab;
     }
 
-    /** Somebody new with a ticket. */
+    /** Creates a principal and logs it in. */
     Subject logIn(String principal) throws Exception {
         Map<String, String> options = Map.of(
                 "useKeyTab", "true",
                 "keyTab", keytab(principal).toString(),
                 "principal", principal + "@" + name,
                 "doNotPrompt", "true",
-                // Another test may have made Java read another configuration.
+                // The JVM may have cached another test's Kerberos configuration.
                 "refreshKrb5Config", "true");
         AppConfigurationEntry entry = new AppConfigurationEntry(
                 "com.sun.security.auth.module.Krb5LoginModule", LoginModuleControlFlag.REQUIRED, options);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that is changed over to TLS while a client writes, as the manual says. */
+/** Enables TLS on a running cluster with the manual's procedure, while a client keeps writing. */
 @Timeout(300)
 @Tag("long")
 class TlsClusterTest {

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The port of a server with TLS: who gets through, who does not, and what they hear. */
+/** Tests which connections a TLS-enabled port accepts, and the errors that rejected clients get. */
 @Timeout(60)
 class TlsTest {
     @TempDir

@@ -1,2 +1,2 @@
-/** Who gets into a cluster, and what they may do there. */
+/** Tests of TLS, authentication and authorization. Start with {@link dev.sluice.integration.security.AccessTest}. */
 package dev.sluice.integration.security;

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
 
-/** Asks the meta leader for apps and loads, over the network. */
+/** An admin client that sends requests to the meta leader over the simulated network. */
 final class Administrator {
     private static final HostPort SELF = new HostPort("10.0.9.2", 5000);
     private static final int TIMEOUT_MS = 1_000;
@@ -29,7 +29,7 @@ final class Administrator {
         this.rpc = cluster.network().client(SELF, process, null);
     }
 
-    /** Asks again and again until it is done, and lets time go on meanwhile. */
+    /** Retries until the app is created, advancing virtual time. */
     void createApp(String name, int partitions, Map<String, String> envs) {
         CreateAppRequest request = new CreateAppRequest()
                 .setAppName(name)
@@ -51,7 +51,7 @@ final class Administrator {
         }
     }
 
-    /** Asks the leader once, if there is one; hears the name of the error, or of how the call failed. */
+    /** Sends one request to the leader, if any. The callback receives the error code's name or the call's failure. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(
             Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf, java.util.function.Consumer<String> heard) {
         SimulatedMeta leader = cluster.leader();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A cluster that is broken on purpose is found out by what its clients see: their histories have no explanation. */
+/** Checks that bugs injected into the cluster are detected as non-linearizable client histories. */
 @ExtendWith(QuietServers.class)
 @Tag("long")
 final class BrokenClusterTest {
@@ -47,7 +47,7 @@ final class BrokenClusterTest {
     private static final long FAULTY_MS = 10_000;
     private static final long LEASE_LOOK_MS = 5_000;
     private static final long DEAF_MS = 900;
-    /** A leader that is cut off may take so long until it finds out. */
+    /** Long enough for a partitioned leader to notice that it is deposed. */
     private static final long LONG_APART_MS = 5_000;
 
     private static final long TOGETHER_MS = 500;
@@ -71,8 +71,8 @@ final class BrokenClusterTest {
     }
 
     /**
-     * The lease is looked at every so often, ahead of reads. (Were it looked at when a read has come, and not again, no history
-     * could tell: what the replica holds then is what it held while the lease was valid and the read already under way.)
+     * The injected bug checks the lease periodically instead of per read. (Checking only when a read arrives would be undetectable: the
+     * replica returns what it held while the lease was valid and the read was already in progress.)
      */
     @Test
     void checkingTheLeaseBeforeTheReadInsteadOfBehindItIsCaught() {
@@ -96,7 +96,7 @@ final class BrokenClusterTest {
         });
     }
 
-    /** What a node saw of its lease lately. */
+    /** A node's periodically cached lease validity. */
     private static final class LeaseSeen {
         private final SimulatedNode node;
         private final EventLoop loop;
@@ -152,8 +152,8 @@ final class BrokenClusterTest {
     }
 
     /**
-     * A primary hears no other server for so long that another takes its place, but clients, and the meta leader if it is set
-     * apart as well.
+     * Partitions a primary from the other servers for long enough to cause a failover. Clients can still reach it, and so can the meta
+     * leader if {@code withLeader} is set.
      */
     private static void setApart(Cluster cluster, boolean withLeader, long apartMs) {
         SimulatedMeta meta = cluster.leader();
@@ -204,7 +204,7 @@ final class BrokenClusterTest {
         });
     }
 
-    /** What the engines hold is right all the while: only the histories can tell, and only with the loads in them. */
+    /** The engines stay correct, so only the client histories can reveal this bug, and only if they include the loads. */
     @Test
     void answeringFromACacheThatAPublishDoesNotEmptyIsCaught() {
         int seed = 0;
@@ -220,7 +220,7 @@ final class BrokenClusterTest {
                 .isEmpty();
     }
 
-    /** Why a run fails with caches in front of the engines; empty if it does not. */
+    /** Runs a seed with read caches in front of the engines, and returns its failure or an empty string. */
     private static String failureOf(int seed, boolean emptiedByPublish) {
         try {
             new Simulation(seed, new CachedReads(emptiedByPublish)).run(FAULTY_MS);
@@ -230,7 +230,7 @@ final class BrokenClusterTest {
         }
     }
 
-    /** Servers that give the same answer again until the row is written. */
+    /** Adds a read cache to each server, which is invalidated when a row is written. */
     private static final class CachedReads implements Sabotage {
         private final boolean emptiedByPublish;
         // A node is equal only to itself.
@@ -278,7 +278,7 @@ final class BrokenClusterTest {
         }
     }
 
-    /** Another member takes the place of the primary, which is alive, and hears of it only later. */
+    /** Promotes a secondary while the old primary is still alive, and delays telling the old primary. */
     private static void switchPrimaries(Cluster cluster) {
         SimulatedMeta meta = cluster.leader();
         MetaLeader leader = meta == null ? null : meta.leader();
@@ -312,7 +312,7 @@ final class BrokenClusterTest {
         return view.isPrimary() && view.serving() && wired.lease().isValid() ? replica : null;
     }
 
-    /** Clients alone have to notice: nothing looks inside the servers meanwhile. */
+    /** Asserts that client histories alone reveal the bug, with the internal invariant checks disabled. */
     private static void assertCaught(Sabotage sabotage) {
         Optional<String> caught = Optional.empty();
         int seed = 0;
@@ -327,15 +327,15 @@ final class BrokenClusterTest {
                 .isEmpty();
     }
 
-    /** Does something before the real handler. */
+    /** Runs before the real handler. */
     private interface Before<Q, R> {
         void handle(Gpid gpid, Q request, Responder<R> responder);
     }
 
-    /** Does something instead of the real handler, which only answers if this does not. */
+    /** Runs instead of the real handler. */
     private interface Instead<Q, R> extends Before<Q, R> {}
 
-    /** The same table with another handler of one code. */
+    /** Returns a copy of the handler table with one task code's handler intercepted. */
     private static <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers replaced(
             RpcHandlers handlers, String taskCode, Before<Q, R> broken) {
         RpcHandlers copy = new RpcHandlers();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An engine that slips at one key is found out at the decree where it does, not at some later one, and not in the end. */
+/** Checks that an engine bug affecting one key is detected at the exact decree where it occurs. */
 @ExtendWith(QuietServers.class)
 @Tag("long")
 final class BrokenEngineTest {
@@ -38,7 +38,7 @@ final class BrokenEngineTest {
         assertThat(found).as("slips within %d seeds", SEEDS_MAX).isEqualTo(SLIPS);
     }
 
-    /** Why that run fails; empty if it does not. */
+    /** Runs a seed and returns its failure, or an empty string. */
     private static String failureOf(int seed, Slips slips) {
         try {
             new Simulation(seed, new Sabotage() {

@@ -2,7 +2,7 @@ package dev.sluice.integration.simulation;
 
 import java.util.Random;
 
-/** Random numbers of one component. A component that draws more leaves the others alone. */
+/** A per-component random number stream. Drawing more numbers in one component does not affect the others. */
 final class Chance extends Random {
     private static final long serialVersionUID = 1L;
 
@@ -23,7 +23,7 @@ final class Chance extends Random {
         return new Chance(mixed ^ mixed >>> 31);
     }
 
-    /** From {@code min} to {@code max}, both possible. */
+    /** Returns a number from {@code min} to {@code max}, inclusive. */
     int between(int min, int max) {
         return min + nextInt(max - min + 1);
     }

@@ -42,7 +42,7 @@ final class Cluster implements StateListener {
     static final int NODES = 4;
     static final int REPLICAS = 3;
 
-    /** Clocks of machines go this much too fast or too slow at most; the grace is longer than the lease by more. */
+    /** The maximum clock drift rate. The grace period exceeds the lease by a larger margin. */
     private static final double DRIFT_MAX = 0.05;
 
     private static final long WALL_SKEW_MS_MAX = 200;
@@ -72,7 +72,7 @@ final class Cluster implements StateListener {
     private final PublishesInHistories publishes = new PublishesInHistories();
     private final List<SimulatedMeta> metas = new ArrayList<>();
     private final List<SimulatedNode> nodes = new ArrayList<>();
-    /** Never to be heard of again. */
+    /** Nodes that are permanently lost. */
     private final List<SimulatedNode> gone = new ArrayList<>();
 
     private final Config metaConfig;
@@ -227,12 +227,12 @@ final class Cluster implements StateListener {
                 .orElseThrow();
     }
 
-    /** Where a server keeps rows, as it is, or broken on purpose. */
+    /** Returns a server's engine factory, with any injected bug applied. */
     EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
         return sabotage.enginesOf(node, engines);
     }
 
-    /** What a server answers, as it is, or broken on purpose. */
+    /** Returns a server's RPC handlers, with any injected bug applied. */
     RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
         return sabotage.handlersOf(node, handlers);
     }
@@ -249,7 +249,7 @@ final class Cluster implements StateListener {
         return new HostPort("10.0.0." + (index + 1), 34601);
     }
 
-    /** The meta server that leads and takes commands, if one does. */
+    /** Returns the running meta leader that holds a lease, or null. */
     @Nullable
     SimulatedMeta leader() {
         OptionalInt index = journals.leader();
@@ -261,7 +261,7 @@ final class Cluster implements StateListener {
         return leader != null && meta.machine().isRunning() && leader.holdsLease() ? meta : null;
     }
 
-    /** The committed state, as the leader knows it, or else whoever knows most. */
+    /** Returns the leader's committed state, or the empty state if there is no leader. */
     MetaState state() {
         SimulatedMeta leading = leader();
         MetaLeader leader = leading == null ? null : leading.leader();
@@ -286,7 +286,7 @@ final class Cluster implements StateListener {
                 && wired.lease().isValid();
     }
 
-    /** Nothing inside the servers is judged from here on. */
+    /** Disables the checks of server internals, leaving only the client histories. */
     void lookAway() {
         looks = false;
     }
@@ -299,7 +299,7 @@ final class Cluster implements StateListener {
         return sabotage;
     }
 
-    /** Of every meta server. */
+    /** Called for the commits of every meta server. */
     @Override
     public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
         after.loads().byApp().values().stream()
@@ -325,7 +325,7 @@ final class Cluster implements StateListener {
         }
     }
 
-    /** The loads that the journal says are published. */
+    /** Returns true if the journal has recorded the load as published. */
     boolean isPublished(long loadId) {
         return publishedLoads.contains(loadId);
     }
@@ -335,7 +335,7 @@ final class Cluster implements StateListener {
         restartLater(node);
     }
 
-    /** It died in the middle of what it did to its disk. */
+    /** Schedules the restart of a meta server that was killed during a disk operation. */
     void onMetaDown(SimulatedMeta meta) {
         network.unbind(meta.address());
         world.time().schedule(100 + chance.nextInt(2_000), () -> {
@@ -359,7 +359,7 @@ final class Cluster implements StateListener {
         });
     }
 
-    /** The server dies with its disk, and starts again soon with an empty one, under another address. */
+    /** Kills a server and discards its disk. A replacement with an empty disk and a new address starts shortly after. */
     void replace(SimulatedNode lost) {
         lost.kill();
         gone.add(lost);
@@ -369,7 +369,7 @@ final class Cluster implements StateListener {
         forgetWhenAwaited(lost);
     }
 
-    /** What an operator does when an election waits for a server that is gone for good. */
+    /** Runs forget_node, as an operator would, whenever an election waits for the lost server. */
     private void forgetWhenAwaited(SimulatedNode lost) {
         SimulatedMeta meta = leader();
         if (meta != null
@@ -380,9 +380,9 @@ final class Cluster implements StateListener {
         world.time().schedule(1_000, () -> forgetWhenAwaited(lost));
     }
 
-    // ---- How it stands
+    // ---- Health checks
 
-    /** Every partition of the app has a primary that answers reads. */
+    /** Fails the run unless every partition of the app has a serving primary. */
     void requireServed(String app) {
         MetaState state = state();
         int appId = state.findApp(app).orElseThrow().id();
@@ -395,7 +395,7 @@ final class Cluster implements StateListener {
         }
     }
 
-    /** Why the cluster is not whole: every partition full, all its replicas equal, no load under way; empty if it is. */
+    /** Returns why the cluster is unhealthy, or empty if all partitions are complete and in sync and no load is running. */
     String faults() {
         String fault = faultOfPartitions();
         return !fault.isEmpty()
@@ -407,7 +407,7 @@ final class Cluster implements StateListener {
                         .orElse("");
     }
 
-    /** The same, whatever loads do. */
+    /** Like {@link #faults}, but ignores loads. */
     String faultOfPartitions() {
         MetaState state = state();
         if (state.clusterId().isEmpty()) {
@@ -457,7 +457,7 @@ final class Cluster implements StateListener {
         return "";
     }
 
-    /** Compares every engine of a configuration with a naive replay. */
+    /** Compares the engine of every member with the reference model. */
     void requireEngines() {
         for (Partition partition : state().partitions()) {
             for (HostPort member : partition.configuration().members()) {
@@ -470,13 +470,13 @@ final class Cluster implements StateListener {
         }
     }
 
-    /** Now and then: a naive replay takes its time. */
+    /** Randomly selects a replica for a full comparison with the model, which is too slow to run every time. */
     boolean isSampled(Replica replica) {
         if (!samples.oneIn(40)) {
             return false;
         }
         RoleName role = replica.view().role();
-        // An ingest is durable at once, before its decree: until the publish is applied again the rows are ahead.
+        // An ingest becomes durable before its decree, so the rows are ahead until the publish is applied again.
         boolean mayBeAhead = publishedLoads.stream()
                 .anyMatch(loadId -> loadId > replica.engine().publishedLoadId());
         return !mayBeAhead && (role == RoleName.PRIMARY || role == RoleName.SECONDARY);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Readers of an app with {@code replica.read_epoch=committed} are served, and never see a part of a load. No read is repeated. */
+/** Tests that reads with {@code replica.read_epoch=committed} are served and never see a partial load. Reads are not retried. */
 @ExtendWith(QuietServers.class)
 final class CommittedReadsTest {
     private static final String ENV = "replica.read_epoch";
@@ -98,7 +98,7 @@ final class CommittedReadsTest {
         app.await("the next epoch", () -> app.readAll().equals(List.of("committed", "newest", "newer", "newer")));
     }
 
-    /** The restarted server has the load's rows, and has lost its snapshot without them. */
+    /** The restarted server has the load's rows and has lost its pre-load snapshot. */
     @Test
     void noPartitionServesALoadThatAnotherOneLacks() {
         EpochScenario app = new EpochScenario(5, 1, COMMITTED);

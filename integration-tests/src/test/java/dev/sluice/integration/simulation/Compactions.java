@@ -3,7 +3,7 @@ package dev.sluice.integration.simulation;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 
-/** An operator who has the app compacted now and then. */
+/** Starts manual compactions of the app at random intervals. */
 final class Compactions {
     private final Cluster cluster;
     private final Administrator administrator;

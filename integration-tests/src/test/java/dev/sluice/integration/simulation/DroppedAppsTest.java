@@ -41,7 +41,7 @@ final class DroppedAppsTest {
         scenario.requireEverywhere("row");
     }
 
-    /** Two servers may lose data, in any way. Every partition has a third member. */
+    /** Up to two servers may lose data in any way, which leaves every partition one intact member. */
     @ParameterizedTest
     @MethodSource("manySeeds")
     void anyHistoryThatLeavesOneIntactCopy(long seed) {

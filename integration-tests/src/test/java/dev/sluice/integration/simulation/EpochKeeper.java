@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** An operator who keeps and releases epochs during faults. In the end every copy is right, and the list of epochs tells the truth. */
+/** Keeps and releases epochs during faults, then verifies every copy and the accuracy of the epoch listing. */
 final class EpochKeeper {
     private static final int KEPT_MAX = 2;
     private static final long SETTLE_MS_MAX = 60_000;

@@ -105,7 +105,7 @@ final class EpochScenario {
         IntStream.range(0, PARTITIONS).forEach(partition -> put(partition, value));
     }
 
-    /** Asks one server once; epoch 0 names none. */
+    /** Reads from one server without retrying. Epoch 0 means no epoch. */
     String read(HostPort server, int partition, long epoch) {
         ReadResponse reply = call(server, DataRpcs.GET, header(partition).atEpoch(epoch), Blob.of(key(partition)));
         if (reply == null) {
@@ -114,7 +114,7 @@ final class EpochScenario {
         return reply.getError() == 0 ? new String(reply.getValue().bytes(), UTF_8) : ABSENT;
     }
 
-    /** Asks the primary once, without an epoch. */
+    /** Reads from the primary without retrying and without an epoch. */
     String read(int partition) {
         return read(primary(partition).address(), partition, 0);
     }
@@ -248,7 +248,7 @@ final class EpochScenario {
     }
 
     void run(long ms) {
-        // Time moves only to tasks, so there must be one at the end.
+        // Time advances only from task to task, so schedule one at the end.
         cluster.world().time().schedule(ms, () -> {});
         cluster.world().runUntil(cluster.world().nowMs() + ms);
     }
@@ -285,7 +285,7 @@ final class EpochScenario {
         return reply;
     }
 
-    /** Asks until a leader answers. */
+    /** Retries until a leader responds. */
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> R ask(
             Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         List<R> answers = new ArrayList<>();

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A reader who asks for epochs of the app, and compares what the replicas have of them with what was committed. */
+/** Marks and queries epochs, and compares each replica's snapshot of an epoch with the committed data. */
 final class Epochs {
-    /** Of half of the apps epochs end by themselves. */
+    /** Enables periodic epochs; used in half of the runs. */
     static final Map<String, String> ENVS = Map.of("replica.epoch_interval_ms", "500");
 
     private final Cluster cluster;
@@ -71,7 +71,7 @@ final class Epochs {
     /** S3.1, S3.2, S3.11. */
     private void onCommitted(long epoch, long before) {
         if (epoch == 0) {
-            return; // a new leader has not heard of all partitions yet
+            return; // a new leader lacks some partitions' reports
         }
         if (epoch < before) {
             cluster.world().failed(new AssertionError("the committed epoch went from " + before + " to " + epoch));

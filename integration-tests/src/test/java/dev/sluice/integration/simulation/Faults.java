@@ -9,17 +9,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes wrong, by chance: only what the cluster promises to survive.
+ * Injects random faults, limited to those that the cluster guarantees to survive.
  *
  * <ul>
- *   <li>Any processes may be killed, also all of them: what they had written stays.
- *   <li>A machine may lose power, and with it what was not fsynced. With the log not fsynced only one at a time does, while
- *       the others run and are in touch, until its new run has given its places up. With the log fsynced all may at once.
- *   <li>Disks fail one at a time. They may be full all at once.
- *   <li>A machine may lose its disk while every partition is full, and come back under another address.
- *   <li>The files of one replica server at a time may be damaged, while any processes crash ({@link StorageFaults}).
+ *   <li>Any number of processes may be killed. Their written data survives.
+ *   <li>A machine may lose power and its unsynced data. Without log fsync this hits one machine at a time, while the others are
+ *       connected, until it has restarted and given up its replicas. With log fsync all machines may lose power at once.
+ *   <li>Disks fail one at a time, but may all be full at once.
+ *   <li>A machine may lose its disk while every partition has all its members, and return under a new address.
+ *   <li>The files of one replica server at a time may be corrupted, while any processes crash ({@link StorageFaults}).
  *   <li>One server's wall clock may be wrong by seconds or by months.
- *   <li>The network may do anything, and processes may stand still for any time.
+ *   <li>The network may fail arbitrarily, and processes may pause for any time.
  * </ul>
  */
 final class Faults {
@@ -47,7 +47,7 @@ final class Faults {
         later(chance.between(100, 600), this::next);
     }
 
-    /** In some runs, for which the others need not be drawn anew: the disks of all nodes, or of some, run full. */
+    /** In some runs, fills the disks of some or all nodes. Like the faults below, it uses its own random stream. */
     void fillDisks() {
         Chance ofDisks = cluster.chance().fork("full disks");
         if (ofDisks.oneIn(4)) {
@@ -67,7 +67,7 @@ final class Faults {
         }
     }
 
-    /** In some runs, for which the others need not be drawn anew: a node loses its disk in the middle of a load. */
+    /** In some runs, a node loses its disk during a load. */
     void loseDisk() {
         Chance ofDisks = cluster.chance().fork("lost disks");
         if (ofDisks.nextBoolean()) {
@@ -75,7 +75,7 @@ final class Faults {
         }
     }
 
-    /** In some runs, for which the others need not be drawn anew: meta servers die in the middle of what they do to their disks. */
+    /** In some runs, meta servers are killed during disk operations. */
     void breakCheckpoints() {
         Chance ofMetas = cluster.chance().fork("checkpoints");
         if (ofMetas.nextBoolean()) {
@@ -83,7 +83,7 @@ final class Faults {
         }
     }
 
-    /** In some runs, for which the others need not be drawn anew: meta servers leave with their disks, and come back without. */
+    /** In some runs, meta servers are replaced by ones with empty disks. */
     void renewMetas() {
         Chance ofMembers = cluster.chance().fork("members");
         if (ofMembers.nextBoolean()) {
@@ -91,7 +91,7 @@ final class Faults {
         }
     }
 
-    /** In some runs, for which the others need not be drawn anew: a node is asked to end, and tells the leader. */
+    /** In some runs, a node shuts down gracefully and notifies the leader. */
     void stopInOrder() {
         Chance ofStops = cluster.chance().fork("orderly stops");
         if (ofStops.oneIn(3)) {
@@ -187,7 +187,7 @@ final class Faults {
         cluster.replace(node);
     }
 
-    /** No more faults; all that is down or apart comes back. */
+    /** Stops injecting faults, repairs the network and the disks, and restarts all stopped servers. */
     void heal() {
         healed = true;
         storage.stop();
@@ -228,7 +228,7 @@ final class Faults {
         later(chance.between(100, 1_200), this::next);
     }
 
-    /** Someone lost what was not fsynced, and may still be taken for a member. */
+    /** Returns true while a node that lost unsynced data may still be considered a member. */
     private boolean isFragile() {
         SimulatedNode suspect = powerless;
         if (suspect == null) {
@@ -306,7 +306,7 @@ final class Faults {
             }
             return;
         }
-        // The others have to be there until the leader has taken its places from it.
+        // The other nodes must stay up until the leader has removed this node from its partitions.
         if (!storage.isUnrepaired() && isCalm(cluster.faults())) {
             SimulatedNode node = any();
             powerless = node;
@@ -365,7 +365,7 @@ final class Faults {
                 .toList();
     }
 
-    /** Some are apart from the others. */
+    /** Splits the network randomly into two sides. */
     private void partition() {
         List<HostPort> one = new ArrayList<>();
         List<HostPort> other = new ArrayList<>();
@@ -381,7 +381,7 @@ final class Faults {
         healNetworkLater();
     }
 
-    /** Somebody hears nothing, or is not heard, by all or by one. */
+    /** Blocks one endpoint's inbound or outbound traffic, with one peer or with all. */
     private void oneWay() {
         List<HostPort> all = everybody();
         HostPort one = all.get(chance.nextInt(all.size()));
@@ -403,7 +403,7 @@ final class Faults {
             return;
         }
         count("fault: meta leader isolated");
-        // Often only from the other meta servers: the nodes still reach it.
+        // Usually isolate it only from the other meta servers, so that the nodes still reach it.
         boolean fromNodes = chance.oneIn(3);
         world.tell(leader.address() + " is apart from the other meta servers" + (fromNodes ? " and all nodes" : ""));
         for (HostPort other : fromNodes ? everybody() : cluster.metaAddresses()) {
@@ -415,7 +415,7 @@ final class Faults {
         healNetworkLater();
     }
 
-    /** The meta leader and one node believe in each other; all others, too. Clients reach everybody. */
+    /** Partitions the meta leader and one node together from the other servers. Clients can reach both sides. */
     private void leaderAndNodeApart() {
         SimulatedMeta leader = cluster.leader();
         if (leader == null) {

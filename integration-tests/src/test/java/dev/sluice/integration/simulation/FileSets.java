@@ -38,7 +38,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/** File sets in a store, in the engine twin's format, and what is in them. */
+/** Writes file sets in the in-memory engine's format to a store, and remembers their rows. */
 final class FileSets {
     static final String STORE = "memory";
     static final String CLUSTER = "simulated";
@@ -51,7 +51,7 @@ final class FileSets {
     private final Map<String, List<RowChange>> rowsByManifest = new HashMap<>();
     /** Files in the store, and the digests of the manifests that list them. */
     private final Map<String, String> manifestsByPath = new TreeMap<>();
-    /** Manifests that list a file whose content is another one. */
+    /** Digests of manifests that list a corrupted file. */
     private final Set<String> damaged = new HashSet<>();
 
     InMemoryBlockStore store() {
@@ -63,11 +63,11 @@ final class FileSets {
     }
 
     /**
-     * Writes a set of rows below a root; the values say which set they are from.
+     * Writes a set under a root. Each value identifies the set that it came from.
      *
-     * @param expiry of all rows
-     * @param filesMax of a partition
-     * @param overlap whether an older version of all rows stands in the first file of a partition
+     * @param expiry the expiry of all rows
+     * @param filesMax the maximum number of files per partition
+     * @param overlap whether each partition starts with an extra file that holds an older version of every row
      */
     void write(String root, App app, List<byte[]> keys, int expiry, int filesMax, boolean overlap) {
         FileSetLocation location = new FileSetLocation(root, CLUSTER, app.name());
@@ -124,7 +124,7 @@ final class FileSets {
         return manifest;
     }
 
-    /** Brings the rows of a partition into the store, for a checkpoint: all, or what has changed since an older one. */
+    /** Returns a sink that writes one partition of a full or incremental checkpoint. */
     PartitionSink sink(
             InMemoryBlockStore target,
             FileSetLocation location,
@@ -134,7 +134,7 @@ final class FileSets {
         return new SavedPartition(target, rowsByManifest, location, parent, index, name);
     }
 
-    /** Lets something go wrong with one file of a set, and says what; the set is damaged for good, or fails a few reads. */
+    /** Corrupts one file of a set permanently, or makes a few reads of it fail. Returns a description of the fault. */
     String fail(String root, Chance chance) {
         List<String> paths = manifestsByPath.keySet().stream()
                 .filter(path -> path.startsWith(root + "/"))
@@ -157,7 +157,7 @@ final class FileSets {
         return fault.toString();
     }
 
-    /** What a publish brings to its partition; fails for a set that must not be published. */
+    /** Returns the rows that a publish adds to its partition. Fails if the set is corrupt and must not be published. */
     List<RowChange> rowsOf(Publish publish) {
         if (damaged.contains(publish.manifestDigest())) {
             throw new AssertionError(publish + ": a damaged file was published");
@@ -170,7 +170,7 @@ final class FileSets {
         return merged(Objects.requireNonNull(rowsByManifest.get(manifest.digest()), manifest.toString()), false);
     }
 
-    /** What is left where later rows take the place of older ones, and deletion marks of none. */
+    /** Merges rows so that later ones win, and removes keys that end in a deletion mark. */
     static List<RowChange> merged(List<RowChange> rows, boolean keepsTombstones) {
         TreeMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
         rows.forEach(row -> merged.put(row.key(), Objects.requireNonNull(row.value())));
@@ -204,7 +204,7 @@ final class FileSets {
         return rows;
     }
 
-    /** Writes the rows of staged files to one. */
+    /** Merges staged files into one file. */
     static List<Path> repack(FileSystem files, List<Path> sources, Path directory, boolean keepsTombstones)
             throws IOException {
         List<RowChange> rows = new ArrayList<>();
@@ -232,7 +232,7 @@ final class FileSets {
         return content.putInt(checksum(content.array(), size)).array();
     }
 
-    /** Stands for the block checksums of an SST file. */
+    /** Simulates the block checksums of an SST file. */
     private static int checksum(byte[] content, int length) {
         CRC32C crc = new CRC32C();
         crc.update(content, 0, length);

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The disks of all nodes are full at once, at any moment of clients' writes and of loads: rows are read all the time, and within 10 s
- * after there is room everything is served, every load has ended whole or not at all.
+ * Fills the disks of all nodes at a random moment during writes and loads. Reads must keep working. Within 10 s after space is freed,
+ * everything must be served and every load must have been applied completely or not at all.
  *
  * <p>B.1, B.2.
  */
@@ -24,7 +24,7 @@ final class FullDisksTest {
         }
     }
 
-    /** As after an error, when the system lets a disk only be read. */
+    /** Simulates file systems that are remounted read-only after an error. */
     @Test
     void everythingIsServedAgainAfterAllDisksCouldOnlyBeRead() {
         for (long seed = 0; seed < SEEDS; seed++) {

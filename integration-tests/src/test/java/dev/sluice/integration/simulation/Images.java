@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Images of the meta state: what every member and image says of an index has to be the same. */
+/** Checks that all meta servers and meta images have the same state digest at each journal index. */
 final class Images {
     private final World world;
     private final Map<Long, Long> digests = new HashMap<>();
@@ -30,10 +30,10 @@ final class Images {
         this.world = world;
     }
 
-    /** Hears what a meta server replays. */
+    /** Returns a listener for the records that a meta server applies. */
     StateListener of(MetaLeader leader, Object member) {
         return new StateListener() {
-            /** Images begin with the newest format version; a cluster raises it later than most runs last. */
+            /** Raises the format version immediately. Images need it, and most runs end before the cluster would raise it. */
             @Override
             public void onLeading(long term, MetaState state) {
                 var unused = leader.submit((latest, wallMs) -> latest.format() == Formats.NEWEST
@@ -63,7 +63,7 @@ final class Images {
         }
     }
 
-    /** Every image that a member has is the state at its index. */
+    /** Checks that each of a member's images matches the state at its index. */
     void require(SimulatedMeta member) {
         ImageStore images = Objects.requireNonNull(member.images());
         for (Image image : images.images()) {

@@ -14,13 +14,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What must hold after everything that one run of a replica server does. */
+/** Checks invariants after every task of one replica server process. */
 final class Invariants implements ObservedEngines.Observer {
     private final Cluster cluster;
     private final SimulatedNode node;
     private final Map<Gpid, Seen> seen = new HashMap<>();
 
-    /** What was seen last of a replica. */
+    /** The last observed state of a replica. */
     private static final class Seen {
         private final Replica replica;
         private ReplicaView view;
@@ -37,7 +37,7 @@ final class Invariants implements ObservedEngines.Observer {
         this.node = node;
     }
 
-    /** After every task of the process. */
+    /** Called after every task of the process. */
     void check() {
         ReplicaWiring wired = node.wired();
         if (wired == null || !cluster.looks()) {
@@ -128,7 +128,7 @@ final class Invariants implements ObservedEngines.Observer {
         }
     }
 
-    /** An engine of this process has applied a mutation. */
+    /** Called after an engine of this process applies a mutation. */
     @Override
     public void onApplied(Engine engine, Gpid gpid, long decree, List<RowChange> rows, @Nullable Publish publish) {
         if (!cluster.looks()) {
@@ -158,7 +158,7 @@ final class Invariants implements ObservedEngines.Observer {
         for (var member : view.configuration().secondaries()) {
             SimulatedNode other = cluster.node(member);
             Replica copy = other.find(gpid);
-            // One that has restarted is no secondary of this ballot.
+            // A replica that has restarted is no longer a secondary of this ballot.
             boolean sameGroup = copy != null
                     && copy.view().role() == RoleName.SECONDARY
                     && copy.view().ballot().equals(view.ballot());

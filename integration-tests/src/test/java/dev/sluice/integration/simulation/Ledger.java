@@ -21,20 +21,20 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What is committed, as the first replica that applied it says; what others apply is compared with it. */
+/** Records each committed mutation as the first replica applies it, and checks that all other replicas apply the same. */
 final class Ledger {
     private final Map<Gpid, Committed> partitions = new TreeMap<>();
     private final Function<Publish, List<RowChange>> loads;
     /** At which decree each epoch ended, by partition. */
     private final Map<Gpid, TreeMap<Long, Long>> epochs = new TreeMap<>();
 
-    /** What is committed in one partition, and the rows that it has made. */
+    /** One partition's committed mutations and the resulting rows. */
     private record Committed(TreeMap<Long, Entry> entries, NaiveReplay replay) {}
 
     /**
-     * What one decree has done.
+     * The effect of one decree.
      *
-     * @param touched what a naive replay holds at the keys that it touches
+     * @param touched the reference model's values at the affected keys
      */
     private record Entry(List<RowChange> rows, @Nullable Publish publish, List<Touched> touched) {}
 
@@ -46,12 +46,12 @@ final class Ledger {
         }
     }
 
-    /** @param loads says what a publish brings */
+    /** @param loads returns the rows that a publish adds */
     Ledger(Function<Publish, List<RowChange>> loads) {
         this.loads = loads;
     }
 
-    /** True if nobody had applied that decree before. */
+    /** Records or checks an applied decree. Returns true if this replica is the first to apply it. */
     boolean applied(Gpid gpid, String who, long decree, List<RowChange> rows, @Nullable Publish publish) {
         Committed committed =
                 partitions.computeIfAbsent(gpid, each -> new Committed(new TreeMap<>(), new NaiveReplay(loads)));
@@ -87,7 +87,7 @@ final class Ledger {
         return entries.isEmpty() ? 0 : entries.lastKey();
     }
 
-    /** An epoch has ended at that decree; fails if it did at another one elsewhere. */
+    /** Records an epoch mark. Fails if another replica marked the epoch at a different decree. */
     void marked(Gpid gpid, String who, long epoch, long decree) {
         Long known = epochs.computeIfAbsent(gpid, each -> new TreeMap<>()).putIfAbsent(epoch, decree);
         if (known != null && known != decree) {
@@ -96,7 +96,7 @@ final class Ledger {
         }
     }
 
-    /** Where an epoch ended; 0 if it has not. */
+    /** Returns the decree of an epoch's mark, or 0 if there is none. */
     long decreeOf(Gpid gpid, long epoch) {
         return epochs.getOrDefault(gpid, new TreeMap<>()).getOrDefault(epoch, 0L);
     }
@@ -106,7 +106,7 @@ final class Ledger {
         return publishedLoads(gpid, Long.MAX_VALUE);
     }
 
-    /** Those up to a decree. */
+    /** Returns the loads published in a partition up to a decree. */
     Set<Long> publishedLoads(Gpid gpid, long upToDecree) {
         Set<Long> loadIds = new TreeSet<>();
         for (Entry entry : committed(gpid).headMap(upToDecree, true).values()) {
@@ -118,7 +118,7 @@ final class Ledger {
         return loadIds;
     }
 
-    /** The generations that a partition ever had, by id. */
+    /** Returns the ids of all generations that any partition has ever had. */
     List<Long> generations() {
         TreeSet<Long> ids = new TreeSet<>(Set.of(0L));
         for (Gpid gpid : partitions.keySet()) {
@@ -152,7 +152,7 @@ final class Ledger {
                 && Arrays.equals(value, value.length - end.length, value.length, end, 0, end.length);
     }
 
-    /** Applies everything up to a decree, one after the other. */
+    /** Replays all mutations up to a decree in the reference model. */
     private NavigableMap<byte[], byte[]> replay(Gpid gpid, long upToDecree) {
         NaiveReplay replay = new NaiveReplay(loads);
         committed(gpid)
@@ -162,7 +162,7 @@ final class Ledger {
         return replay.rows();
     }
 
-    /** Fails unless an engine that has just applied a decree holds at every key that it touches what a naive replay gives. */
+    /** Fails unless an engine that has just applied a decree matches the reference model at every affected key. */
     void requireTouched(Gpid gpid, String who, long decree, Engine engine) {
         Entry entry = Objects.requireNonNull(committed(gpid).get(decree));
         for (Touched row : entry.touched()) {
@@ -173,7 +173,7 @@ final class Ledger {
         }
     }
 
-    /** The keys of clients that read otherwise since a decree, and what they hold; null for nothing. */
+    /** Returns the workload keys whose visible value a decree changed, with their new values; null means absent. */
     Map<String, @Nullable String> changesForClients(Gpid gpid, long decree) {
         Map<String, @Nullable String> values = new TreeMap<>();
         for (Touched row : Objects.requireNonNull(committed(gpid).get(decree)).touched()) {
@@ -187,7 +187,7 @@ final class Ledger {
         return values;
     }
 
-    /** Fails unless an engine that stands at a decree holds what a naive replay gives, but for what has expired. */
+    /** Fails unless an engine's snapshot matches the reference model at the decree, ignoring expired rows. */
     void requireReplayed(Gpid gpid, String who, long decree, EngineSnapshot snapshot) {
         NavigableMap<byte[], byte[]> expected = replay(gpid, decree);
         expected.values().removeIf(Ledger::hasExpired);
@@ -209,7 +209,7 @@ final class Ledger {
         }
     }
 
-    /** Fails unless a naive replay gives the rows of a checkpoint at some decree, from that one on. */
+    /** Fails unless a checkpoint's rows match the reference model at some decree from {@code fromDecree} on. */
     void requireSaved(Gpid gpid, long epoch, long fromDecree, List<RowChange> rows) {
         NavigableMap<byte[], byte @Nullable []> saved = new TreeMap<>(Arrays::compareUnsigned);
         rows.forEach(row -> saved.put(row.key(), row.value()));
@@ -232,7 +232,7 @@ final class Ledger {
         for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
             if (!hasExpired(row.getValue())) {
                 seen++;
-                // No value here expires later, and a checkpoint clears timetags that no right clock has stamped.
+                // Compare user data only: these rows never expire, and a checkpoint clears timetags from a wrong clock.
                 byte[] value = saved.get(row.getKey());
                 if (value == null
                         || !Arrays.equals(StoredValue.userData(row.getValue()), StoredValue.userData(value))) {
@@ -253,7 +253,7 @@ final class Ledger {
         return value == null || hasExpired(value) ? null : value;
     }
 
-    /** Whether it was removed since or not: here the expiry of a row is never, or long ago. */
+    /** Independent of the current time, because simulated rows either never expire or expired long ago. */
     private static boolean hasExpired(byte[] value) {
         return StoredValue.hasExpired(value, Integer.MAX_VALUE);
     }

@@ -19,14 +19,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * An operator who loads one set after the other, and pauses, restarts and cancels loads by chance.
+ * Runs loads back to back, and randomly pauses, restarts and cancels them.
  *
- * <p>Whether a set may be seen is known from the journal: its publish is one record. Which sets were published is compared
- * with what every replica of every partition has applied.
+ * <p>A single journal record publishes a load and decides whether its rows may be visible. The published loads are compared with those that
+ * each replica of each partition has applied.
  */
 final class Loads {
     private static final int KEYS = 8;
-    /** A second after the clock of expiry began. */
+    /** An expiry one second after the expiry clock's origin. */
     private static final int EXPIRED = 1;
 
     private final Cluster cluster;
@@ -36,12 +36,12 @@ final class Loads {
     private boolean stopped;
     private int sets;
 
-    /** The ways in which sets come in, in one run. */
+    /** The combinations of load modes that a run can use. */
     enum Modes {
         MERGE,
-        /** Sets take the place of all rows, and give it back. */
+        /** Replace loads and rollbacks. */
         REPLACE_AND_ROLL_BACK,
-        /** Into an app that is made for it; some rows have expired, and some are those that clients write and remove. */
+        /** Needs an app that allows ingest behind. Some sets are expired, and some keys overlap the workload's. */
         MERGE_AND_BEHIND
     }
 
@@ -71,7 +71,7 @@ final class Loads {
         });
     }
 
-    /** A load that is paused goes on only if it is told to; the answer may be lost. */
+    /** Resumes a paused load, retrying because the request may be lost. */
     private void restart() {
         boolean rests = cluster.state().loads().byApp().values().stream()
                 .anyMatch(load -> load.phase().isLoading());
@@ -129,7 +129,7 @@ final class Loads {
                 }
             }
         }
-        // An engine refuses files that overlap from behind.
+        // The engine rejects overlapping files in mode behind.
         boolean overlap = mode != LoadMode.BEHIND && chance.oneIn(3);
         cluster.fileSets().write(root, app, keys, expiry, 1 + chance.nextInt(2), overlap);
         if (chance.oneIn(4)) {
@@ -148,7 +148,7 @@ final class Loads {
         }
         if (mode == LoadMode.ROLLBACK) {
             List<Long> ids = cluster.ledger().generations();
-            // Also to one that is not kept any more, which is refused.
+            // The generation may have been dropped, in which case the rollback is rejected.
             request.setRollbackTo(ids.get(chance.nextInt(ids.size())));
         }
         administrator.ask(AdminRpcs.START_BULK_LOAD, request, reply -> reply.getErr(), heard -> {
@@ -171,7 +171,7 @@ final class Loads {
         });
     }
 
-    /** Once all is whole: every partition has applied the same loads, and those only that were published. */
+    /** Checks, once the cluster is healthy, that every partition has applied the same loads. */
     void requireAllOrNothing() {
         cluster.state()
                 .loads()

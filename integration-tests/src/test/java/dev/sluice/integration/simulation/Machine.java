@@ -11,7 +11,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A disk, a clock, and the process that runs there. What the process does to the disk may fail, or be the last it does. */
+/** A simulated machine with a disk, a clock and one process. Any disk operation may fail or kill the process. */
 final class Machine {
     private static final Path OTHERS = Path.of("/others");
     private static final int OTHERS_BYTES = 200_000;
@@ -25,7 +25,7 @@ final class Machine {
     private long failsUntilMs = -1;
     private long wallErrorMs;
     private boolean isReadOnly;
-    /** So many operations are left to the process; negative: no such limit. */
+    /** Disk operations left until the process is killed; negative for no limit. */
     private long operationsLeft = -1;
 
     private Runnable onKilled = () -> {};
@@ -88,17 +88,17 @@ final class Machine {
         }
     }
 
-    /** The disk fails now and then, for that time. */
+    /** Makes disk operations fail randomly for the given time. */
     void failDisk(long ms) {
         failsUntilMs = world.nowMs() + ms;
     }
 
-    /** The disk has no room left until it is mended. */
+    /** Makes the disk full until {@link #mendDisk} is called. */
     void fillDisk() {
         disk.setCapacityBytes(1);
     }
 
-    /** Somebody else has most of the disk until it is mended: what is left is a little less than is to stay free. */
+    /** Fills the disk with foreign data until its free space is just below the required minimum. */
     void nearlyFillDisk(int availablePercentMin) {
         try (FileSystem.File others = disk.create(OTHERS)) {
             others.write(ByteBuffer.allocate(OTHERS_BYTES), 0);
@@ -110,7 +110,7 @@ final class Machine {
         }
     }
 
-    /** The disk can only be read until it is mended. */
+    /** Makes the disk read-only until {@link #mendDisk} is called. */
     void forbidWrites() {
         isReadOnly = true;
     }
@@ -122,7 +122,7 @@ final class Machine {
         operationsLeft = -1;
     }
 
-    /** The process is killed in the middle of what it does to the disk, that many operations from now. */
+    /** Kills the process during a disk operation, after the given number of further operations. */
     void killAfterOperations(int operations) {
         operationsLeft = operations;
     }

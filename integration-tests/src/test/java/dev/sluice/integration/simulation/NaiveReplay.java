@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one partition, made by what is committed in it, one decree after the other and in the plainest way. */
+/** The reference model of one partition, which applies committed mutations to a sorted map in decree order. */
 final class NaiveReplay {
     private final Function<Publish, List<RowChange>> loads;
     private final Map<Long, NavigableMap<byte[], byte[]>> generations = new TreeMap<>();
@@ -23,13 +23,13 @@ final class NaiveReplay {
     private NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
     private long published;
 
-    /** @param loads says what a publish brings */
+    /** @param loads returns the rows that a publish adds */
     NaiveReplay(Function<Publish, List<RowChange>> loads) {
         this.loads = loads;
         generations.put(0L, rows);
     }
 
-    /** The rows as they are now, also those that have expired. */
+    /** Returns the current rows, including expired ones. */
     NavigableMap<byte[], byte[]> rows() {
         return rows;
     }
@@ -38,7 +38,7 @@ final class NaiveReplay {
         return rows.get(key);
     }
 
-    /** The keys that one decree touches: what it writes, and for another generation all that was there. */
+    /** Returns the keys that a mutation affects. A generation switch also affects every existing key. */
     Set<byte[]> keysOf(List<RowChange> changes, @Nullable Publish publish) {
         Set<byte[]> keys = newKeys();
         if (publish == null) {
@@ -59,7 +59,7 @@ final class NaiveReplay {
         return keys;
     }
 
-    /** Applies what one decree brings. */
+    /** Applies one mutation. */
     void apply(List<RowChange> changes, @Nullable Publish publish) {
         if (publish == null) {
             changes.forEach(this::write);
@@ -98,7 +98,7 @@ final class NaiveReplay {
         }
     }
 
-    /** A row that is there wins, and so does its removal, but not one that has expired. */
+    /** An existing row or a deletion takes precedence over the loaded row, but an expired row does not. */
     private void putBehind(RowChange loaded, int expiryNow) {
         byte[] present = rows.get(loaded.key());
         boolean isExpired = present != null && StoredValue.hasExpired(present, expiryNow);

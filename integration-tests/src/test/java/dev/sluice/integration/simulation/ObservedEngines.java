@@ -16,16 +16,16 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Opens engines that tell what is applied to them. */
+/** An engine factory decorator that reports every applied mutation to an observer. */
 record ObservedEngines(EngineFactory engines, Observer observer) implements EngineFactory {
-    /** Hears after an engine has applied something. */
+    /** Notified after an engine applies a change. */
     interface Observer {
         void onApplied(Engine engine, Gpid gpid, long decree, List<RowChange> rows, @Nullable Publish publish);
 
-        /** It has ended an epoch. */
+        /** Called after an engine marks an epoch. */
         default void onMarked(Gpid gpid, long epoch, long decree) {}
 
-        /** It has noted a compaction, in the place of another. */
+        /** Called after an engine records a compaction mark, replacing the previous one. */
         default void onCompacted(Gpid gpid, CompactionMark before, CompactionMark noted) {}
     }
 
@@ -51,7 +51,7 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         engines.close();
     }
 
-    /** By hand, not by reflection: every row of every replica goes through here. */
+    /** Delegates explicitly instead of through a reflective proxy, because this is a hot path. */
     private record ObservedEngine(Engine engine, Gpid gpid, Observer observer) implements Engine {
         @Override
         public void apply(long decree, List<RowChange> rows) {

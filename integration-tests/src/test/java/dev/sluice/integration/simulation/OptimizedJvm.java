@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Runs a long computation in a process of its own: those of tests have only the quick compiler, whose code takes twice as long. */
+/** Runs a long computation in a separate JVM with the C2 compiler. Test JVMs use only C1, whose code takes twice as long. */
 final class OptimizedJvm {
-    /** The time is spread over thousands of methods: with the usual inlining, compiling them costs much of what it gains. */
+    /** Inlining is reduced because the profile is flat: with the defaults, compile time would eat much of the gain. */
     private static final List<String> OPTIONS = List.of(
             "-ea",
             "-Xmx1g",
@@ -26,7 +26,7 @@ final class OptimizedJvm {
 
     private OptimizedJvm() {}
 
-    /** Hands on the properties {@code sluice.…}, prints what the program has printed, and fails with that if it fails. */
+    /** Runs the program with the {@code sluice.…} properties and prints its output. Fails with that output if the program fails. */
     static void run(Class<?> program, Path output) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -40,7 +40,7 @@ final class OptimizedJvm {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
-        // A test that is broken off leaves no process behind.
+        // Kill the process even if the test is aborted.
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "optimized-jvm-end"));
         try {
             boolean hasEnded = process.waitFor(1, TimeUnit.HOURS);

@@ -1,6 +1,6 @@
 package dev.sluice.integration.simulation;
 
-/** Takes the thread of a process that has died out of whatever it does. */
+/** Thrown to unwind the stack of a simulated process that has been killed. */
 final class ProcessKilled extends Error {
     private static final long serialVersionUID = 1L;
 

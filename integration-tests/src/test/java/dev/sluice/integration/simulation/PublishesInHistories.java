@@ -10,12 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What loads do to the keys of clients, as operations in their histories: a publish is a write at each key that it changes, of
- * what it brings or leaves there.
+ * Adds loads to the clients' histories: a publish counts as a write to each key that it changes.
  *
- * <p>It has no effect before some engine has applied it, for nobody can read it anywhere; and all of its effect once a replica
- * that has applied it is the primary, for nobody can read or write past it. A new primary serves only when it has applied
- * all it has prepared, so that one which lags behind is no third place.
+ * <p>The write starts when the first engine applies the publish, because it cannot be read earlier. It ends when a primary has applied it,
+ * because no later read or write can miss it. A lagging replica cannot break this, because a new primary serves only after applying
+ * everything it has prepared.
  */
 final class PublishesInHistories {
     private static final String CLIENT = "load";
@@ -27,12 +26,12 @@ final class PublishesInHistories {
     /**
      * One publish in one partition.
      *
-     * @param values what keys hold behind it that held something else before; null for nothing
+     * @param values the new values of the changed keys; null means absent
      */
     private record Publishing(
             Gpid gpid, long decree, Map<String, @Nullable String> values, long begunAt, long endedAt) {}
 
-    /** The first engine has applied it. Clients know one app only: what is restored they never see. */
+    /** Records that the first engine has applied a publish. Restored apps are ignored, because clients never read them. */
     void begun(Gpid gpid, long decree, Map<String, @Nullable String> values, long at) {
         if (gpid.appId() != APP_ID) {
             return;
@@ -51,7 +50,7 @@ final class PublishesInHistories {
         }
     }
 
-    /** Once all is whole: every publish that anybody has applied has its place. */
+    /** Adds all publishes to the history. Call it once the cluster is healthy, when a primary must have applied each one. */
     void addTo(History history) {
         if (!underWay.isEmpty()) {
             throw new AssertionError("no primary has applied " + underWay);

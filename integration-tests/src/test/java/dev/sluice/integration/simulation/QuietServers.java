@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** Simulated servers log nothing, unless {@code -Dsluice.log=…} says from which level on they do. */
+/** Disables the logging of simulated servers, unless {@code -Dsluice.log=…} sets a level. */
 final class QuietServers implements BeforeEachCallback, AfterEachCallback {
     private static final Logger LOGS = (Logger) LoggerFactory.getLogger("dev.sluice");
     private Level before = Level.INFO;

@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broken engines: they apply an increment as an operation, not as its result; and as their decree lags behind their rows, a
- * restart carries the last few out again on rows that have them already. Puts and removes would not mind.
+ * Engines with an injected bug: they apply an increment as an operation instead of its result. Their decree lags behind their rows, so a
+ * restart applies the last few increments twice. Puts and removes are idempotent and unaffected.
  */
 final class ReplayedIncrements implements EngineFactory {
     private static final int LAG = 8;
@@ -96,7 +96,7 @@ final class ReplayedIncrements implements EngineFactory {
         return StoredValue.of(StoredValue.NEVER, 0, Long.toString(count).getBytes(UTF_8));
     }
 
-    @SuppressWarnings("unchecked") // of the method's signature
+    @SuppressWarnings("unchecked") // matches the method's signature
     private static List<RowChange> rows(Object argument) {
         return (List<RowChange>) argument;
     }

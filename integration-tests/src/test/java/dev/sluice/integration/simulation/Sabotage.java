@@ -4,24 +4,24 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.meta.journal.testing.InMemoryJournalGroup;
 import dev.sluice.replica.engine.EngineFactory;
 
-/** How a cluster is broken on purpose, to see that it is found out. */
+/** Hooks for injecting bugs into the cluster, to test that the checks detect them. */
 interface Sabotage {
-    /** Nothing is broken. */
+    /** Injects no bug. */
     Sabotage NONE = new Sabotage() {};
 
-    /** What a replica server answers. */
+    /** Wraps a replica server's RPC handlers. */
     default RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
         return handlers;
     }
 
-    /** Where a replica server keeps rows. */
+    /** Wraps a replica server's engine factory. */
     default EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
         return engines;
     }
 
-    /** The journal of the meta group. */
+    /** Modifies the journals of the meta group. */
     default void onJournals(InMemoryJournalGroup journals) {}
 
-    /** Once the app is there. */
+    /** Called once the app is healthy. */
     default void onReady(Cluster cluster) {}
 }

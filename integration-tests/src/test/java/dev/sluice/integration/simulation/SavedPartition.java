@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One partition on its way into a checkpoint, in the engine twin's format. */
+/** Writes one partition of an app checkpoint in the in-memory engine's format. */
 final class SavedPartition implements PartitionSink {
     private final InMemoryBlockStore store;
     private final Map<String, List<RowChange>> rowsByManifest;
@@ -130,15 +130,15 @@ final class SavedPartition implements PartitionSink {
 
     @Override
     public void keep() {
-        // It stays in any case: nobody looks for it.
+        // The files are never deleted anyway.
     }
 
     @Override
     public void close() {
-        // What is written before the end is only in memory.
+        // Nothing to clean up: rows are buffered in memory until finish().
     }
 
-    /** Rows of a list. */
+    /** A cursor over a list of rows. */
     private static final class Keys implements RowCursor {
         private final Iterator<RowChange> rows;
         private @Nullable RowChange current;

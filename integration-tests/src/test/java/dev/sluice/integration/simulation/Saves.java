@@ -25,10 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * An operator who has the app saved now and then, deletes old checkpoints, and restores one. Every checkpoint that is complete is compared with what
- * was committed.
- */
+/** Randomly creates, deletes and restores app checkpoints. Every complete checkpoint is compared with the committed data. */
 final class Saves {
     private static final String RESTORED = "restored";
     private static final String DIRECTORY = "/backups";
@@ -37,7 +34,7 @@ final class Saves {
     private final Administrator administrator;
     private final Chance chance;
     private final boolean restores;
-    /** How far each partition was when a checkpoint was asked for, by epoch. */
+    /** Each partition's last decree when a checkpoint was requested, by epoch. */
     private final Map<Long, Map<Integer, Long>> askedAt = new HashMap<>();
 
     private boolean stopped;
@@ -129,7 +126,7 @@ final class Saves {
                 heard -> cluster.world().tell("start of a restore: " + heard));
     }
 
-    /** What is not at its end yet, though nothing keeps it from going on; empty if all is. A restore that a full disk ended begins anew. */
+    /** Describes an unfinished checkpoint, deletion or restore, or returns empty. Retries a restore that a full disk failed. */
     String unfinished() {
         MetaState state = cluster.state();
         for (CheckpointRun save : state.saves()) {
@@ -155,7 +152,7 @@ final class Saves {
                 : "the restored app is " + phase + ", envs " + restored.envs();
     }
 
-    /** Fails unless every checkpoint that looks whole has, of each partition, what was committed up to one decree. */
+    /** Fails unless each partition of every complete checkpoint matches the committed data at some decree. */
     void requireRight() throws SourceException, BlockStoreException {
         BlockStore store = cluster.stores().require(FileSets.STORE);
         List<Entry> entries = new CheckpointDirectory(store, DIRECTORY).list();

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
 
-/** A simulated cluster with one app, which a test takes through a history step by step. */
+/** A simulated cluster with one app, for tests that script a scenario step by step. */
 final class Scenario {
     static final int APP_ID = 1;
     static final String APP = "orders";
@@ -86,7 +86,7 @@ final class Scenario {
                 .toList();
     }
 
-    /** Accepts the risk of a waiting partition, as an operator does. */
+    /** Assigns a primary to a waiting partition, as an operator who accepts data loss would. */
     void assignPrimary(Gpid gpid, SimulatedNode node) {
         ProposeBalancerRequest request = new ProposeBalancerRequest()
                 .setGpid(Wire.gpid(gpid))
@@ -104,7 +104,7 @@ final class Scenario {
         return ask(heard -> administrator.ask(rpc, request, errorOf, heard));
     }
 
-    /** Repeats a request for as long as a client would. */
+    /** Retries a request on the errors on which a client would retry. */
     private String ask(Consumer<Consumer<String>> send) {
         List<String> repeated = List.of("no leader", "ERR_SERVICE_NOT_ACTIVE", "ERR_FORWARD_TO_OTHERS");
         String[] answer = {"no leader"};
@@ -134,7 +134,7 @@ final class Scenario {
     }
 
     void run(long ms) {
-        // Time moves only to tasks, so there must be one at the end.
+        // Time advances only from task to task, so schedule one at the end.
         cluster.world().time().schedule(ms, () -> {});
         cluster.world().runUntil(cluster.world().nowMs() + ms);
     }

@@ -16,7 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A meta server: the real one around a journal twin. */
+/** The real meta server code, running on an in-memory journal. */
 final class SimulatedMeta {
     private static final Path DIRECTORY = Path.of("/meta");
     private static final long FREE_HEAP_BYTES = 256 << 20;
@@ -51,7 +51,7 @@ final class SimulatedMeta {
         return leader;
     }
 
-    /** On its disk; null before the first start. */
+    /** Returns the server's image store, or null before the first start. */
     @Nullable
     ImageStore images() {
         return images;
@@ -93,7 +93,7 @@ final class SimulatedMeta {
         });
     }
 
-    /** Does what {@code forget_node} does for a server that is gone for good. */
+    /** Does the equivalent of {@code forget_node} for a permanently lost server. */
     void forget(HostPort node) {
         MetaLeader owner = leader;
         if (owner != null) {
@@ -107,7 +107,7 @@ final class SimulatedMeta {
         cluster.network().unbind(address);
     }
 
-    /** The process ends, and all that it had written is gone. */
+    /** Kills the process and deletes its data. */
     void loseDisk() {
         kill();
         try {

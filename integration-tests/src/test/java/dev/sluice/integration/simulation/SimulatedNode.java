@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A replica server: the real one over simulated disk, network, threads and clocks. */
+/** The real replica server code, running on a simulated disk, network, threads and clocks. */
 final class SimulatedNode {
     private static final List<DataDirectory> DATA = List.of(new DataDirectory("data", Path.of("/data")));
     static final int AVAILABLE_PERCENT_MIN = 10;
@@ -62,13 +62,13 @@ final class SimulatedNode {
         return machine;
     }
 
-    /** What runs there; null if nothing does, or it is still opening. */
+    /** Returns the server's components, or null if it is down or still opening its replicas. */
     @Nullable
     ReplicaWiring wired() {
         return ready && machine.isAlive() ? wired : null;
     }
 
-    /** True if the leader has settled what this run means for the configurations. */
+    /** Returns true if the meta state has registered this incarnation. */
     boolean isRegistered(MetaState state) {
         NodeIdentity known = identity;
         return known != null
@@ -202,7 +202,7 @@ final class SimulatedNode {
         cluster.network().unbind(address);
     }
 
-    /** The process ends, and the next one finds an empty disk. */
+    /** Kills the process and deletes its data. */
     void loseDisk() {
         kill();
         try {

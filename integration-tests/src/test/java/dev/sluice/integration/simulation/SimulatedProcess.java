@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a program: its threads, its clocks, and whether it runs at all. */
+/** A simulated process, with its threads, its clocks and its running, paused or dead state. */
 final class SimulatedProcess implements Executor, Clock {
     private final World world;
     private final String name;
@@ -19,9 +19,9 @@ final class SimulatedProcess implements Executor, Clock {
     private long wallErrorMs;
 
     /**
-     * What a machine's clocks show.
+     * The offsets and speed of a machine's clocks.
      *
-     * @param rate how fast they go
+     * @param rate the speed relative to virtual time
      */
     record ClockOfMachine(long originMs, double rate, long wallSkewMs) {}
 
@@ -74,13 +74,13 @@ final class SimulatedProcess implements Executor, Clock {
         late.forEach(this::execute);
     }
 
-    /** On some thread of this process, soon. */
+    /** Runs the task asynchronously on an arbitrary thread of this process. */
     @Override
     public void execute(Runnable task) {
         world.time().execute(new Arrival(task));
     }
 
-    /** A task on its way to a thread. A class, for there are millions: the compiler of tests makes lambdas slowly. */
+    /** A scheduled task. Not a lambda, because there are millions and C1 allocates lambdas slowly. */
     private final class Arrival implements Runnable {
         private final Runnable task;
 
@@ -94,7 +94,7 @@ final class SimulatedProcess implements Executor, Clock {
         }
     }
 
-    /** Now, unless the process is dead, or paused: then later. */
+    /** Runs the task now. It is dropped if the process is dead, and deferred if the process is paused. */
     void run(Runnable task) {
         if (!alive) {
             return;
@@ -106,12 +106,12 @@ final class SimulatedProcess implements Executor, Clock {
         world.enter(this, task);
     }
 
-    /** Threads of a pool: each task takes its time. */
+    /** Returns a simulated thread pool, in which each task has a random latency. */
     Executor pool(Chance chance, int latencyMsMax) {
         return task -> world.time().schedule(chance.nextInt(latencyMsMax + 1), new Arrival(task));
     }
 
-    /** One thread: each task takes its time, one after the other. */
+    /** Returns a simulated thread, which runs tasks in order with random latencies. */
     Executor thread(Chance chance, int latencyMsMax) {
         return new Executor() {
             private long busyUntilMs;
@@ -148,7 +148,7 @@ final class SimulatedProcess implements Executor, Clock {
         return name;
     }
 
-    /** One thread that owns state. */
+    /** A simulated single-threaded event loop. */
     private final class Loop implements EventLoop {
         private boolean running;
 

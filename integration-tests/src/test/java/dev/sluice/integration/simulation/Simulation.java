@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** One run from one seed: a cluster, clients, faults; then everything heals, and must be whole and right in the end. */
+/** One seeded run with clients and faults. At the end all faults are repaired, and the cluster must be healthy and consistent. */
 final class Simulation {
     static final String APP = "orders";
     static final int PARTITIONS = 2;
@@ -19,14 +19,14 @@ final class Simulation {
     private static final long HEAL_MS_MAX = 90_000;
     private static final long CALM_MS = 300;
     private static final int REST_MS_MAX = 230;
-    /** Of clients that alone have to notice. */
+    /** A shorter pause for runs in which only client histories can detect a bug. */
     private static final int BUSY_REST_MS_MAX = 100;
 
     private static final long AFTERWARDS_MS = 5_000;
     private static final long FULL_MS = 4_000;
-    /** Until all have heard of a disk that is nearly full. */
+    /** The time for the whole cluster to learn that a disk is nearly full. */
     private static final long HEARD_MS_MAX = 1_500;
-    /** After full disks have room again. */
+    /** The time allowed for recovery after disk space is freed. */
     private static final long ROOM_MS_MAX = 10_000;
 
     private final Cluster cluster;
@@ -66,7 +66,7 @@ final class Simulation {
         return cluster;
     }
 
-    /** Runs all of it. Throws what went wrong. */
+    /** Runs the simulation and returns its event counts. Throws if a check fails. */
     Map<String, Long> run(long faultyMs) {
         begin();
         faults.start();
@@ -83,17 +83,17 @@ final class Simulation {
         return end(HEAL_MS_MAX);
     }
 
-    /** Nothing goes wrong but that all disks run full at some moment. Throws if rows are not read all the time. */
+    /** Runs with one fault: all disks become full at a random moment. Throws if reads are ever unavailable. */
     Map<String, Long> runOnFullDisks() {
         return runOn(Machine::fillDisk, () -> cluster.requireServed(APP));
     }
 
-    /** Nothing goes wrong but that all disks can only be read for a while. */
+    /** Runs with one fault: all disks are read-only for a while. */
     Map<String, Long> runOnReadOnlyDisks() {
         return runOn(Machine::forbidWrites, () -> {});
     }
 
-    /** @param look runs every so often while the disks are like that */
+    /** @param look a check that runs periodically while the disk fault lasts */
     private Map<String, Long> runOn(Consumer<Machine> disks, Runnable look) {
         begin();
         cluster.world()
@@ -112,8 +112,8 @@ final class Simulation {
     }
 
     /**
-     * The disk of one node is nearly full, and nothing else goes wrong. Throws if that costs a partition a member, or one that has a
-     * replica there goes on writing.
+     * Runs with one fault: one node's disk is nearly full. Throws if a partition loses a member as a result, or if a partition with a
+     * replica on that node keeps accepting writes.
      */
     Map<String, Long> runOnANearlyFullDisk() {
         administrator.createApp(APP, PARTITIONS, Map.of());
@@ -132,7 +132,7 @@ final class Simulation {
         return end(ROOM_MS_MAX);
     }
 
-    /** The partitions of which a node is a member, and how far each has written. */
+    /** Returns the last decree of each partition that the node is a member of. */
     private Map<Configuration, Long> writtenWith(SimulatedNode node) {
         return cluster.state().partitions().stream()
                 .map(Partition::configuration)
@@ -162,7 +162,7 @@ final class Simulation {
         epochKeeper.start();
     }
 
-    /** Nothing more begins; all has to be whole in that time, and to have been right. */
+    /** Stops all activity, waits up to {@code wholeMsMax} for a healthy cluster, and runs the final checks. */
     private Map<String, Long> end(long wholeMsMax) {
         workload.stop();
         loads.stop();
@@ -192,7 +192,7 @@ final class Simulation {
         return cluster.world().counts();
     }
 
-    /** Runs with clients only looking from outside; what in their histories has no explanation, if anything. */
+    /** Runs without internal checks, and returns the linearizability violation in the client histories, if any. */
     Optional<String> findUnexplained(long faultyMs) {
         cluster.lookAway();
         try {
@@ -217,7 +217,7 @@ final class Simulation {
         }
     }
 
-    /** What clients still wait for may yet be done: the judgement comes after that, and a while after. */
+    /** Waits for outstanding client operations and a short settling time, because they may still take effect. */
     private void awaitQuiet() {
         long endMs = cluster.world().nowMs() + Workload.PATIENCE_MS;
         while (!workload.isQuiet() && cluster.world().nowMs() < endMs) {

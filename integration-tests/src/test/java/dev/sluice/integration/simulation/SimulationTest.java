@@ -17,17 +17,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A whole cluster survives what it promises to survive, from many seeds: {@code -Dsluice.seeds=…} runs that many,
- * {@code -Dsluice.seed=…} one, {@code -Dsluice.trace=true} prints what happens in it.
+ * Checks over many seeds that a cluster survives the faults it guarantees to survive. {@code -Dsluice.seeds=…} sets the number of seeds,
+ * {@code -Dsluice.seed=…} runs one, and {@code -Dsluice.trace=true} prints its events.
  *
- * <p>S1.2, S1.14, B.1, B.2, B.3, B.6, B.7, B.9, B.10, B.11, B.12: loads run, are paused, cancelled and started again meanwhile.
+ * <p>S1.2, S1.14, B.1, B.2, B.3, B.6, B.7, B.9, B.10, B.11, B.12: loads run, pause, restart and are canceled during the faults.
  */
 @ExtendWith(QuietServers.class)
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
     private static final int SEEDS = Integer.getInteger("sluice.seeds", 3_000);
     private static final int SHORT_SEEDS = 30;
-    /** Fewer are through before the optimizing compiler has paid for itself. */
+    /** Shorter runs finish before the optimizing compiler pays off. */
     private static final int OPTIMIZED_SEEDS_MIN = 500;
 
     private static final int THREADS = 2;
@@ -94,7 +94,7 @@ final class SimulationTest {
         }
     }
 
-    /** Lest it sees nothing any more and nobody notices. */
+    /** Guards against the simulation silently losing coverage of a fault or an event. */
     private static void requireEnoughWasSeen(Map<String, Long> counts, long seeds) {
         for (String fault : new String[] {
             "fault: replica server killed",

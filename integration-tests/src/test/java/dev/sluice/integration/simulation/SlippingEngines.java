@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Broken engines: in a whole run one of them slips at one decree, at one key. */
+/** Engines with an injected bug: once per run, one engine mishandles one key at one decree. */
 record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFactory {
-    /** What goes wrong. */
+    /** The kinds of injected bug. */
     enum Slip {
         ONE_OF_A_BATCH_OF_INCREMENTS_IS_DROPPED,
         A_VALUE_IS_WRONG,
@@ -29,7 +29,7 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
         A_ROW_OUTLIVES_ITS_REPLACEMENT
     }
 
-    /** Where it has slipped, if it has. */
+    /** Records whether and at which decree the bug was triggered. */
     static final class Slips {
         private final Slip slip;
         private long decree;
@@ -38,12 +38,12 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
             this.slip = slip;
         }
 
-        /** 0 if it has not. */
+        /** Returns 0 if the bug has not been triggered. */
         long decree() {
             return decree;
         }
 
-        /** What is applied in the place of these rows. */
+        /** Returns the corrupted rows to apply instead of the given ones. */
         private List<RowChange> spoiled(Engine engine, List<RowChange> rows) {
             if (rows.isEmpty()) {
                 return rows;
@@ -67,7 +67,7 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
             };
         }
 
-        /** An expired row is not seen, whether it was removed or not. */
+        /** An expired row is invisible anyway, so skipping its removal would be undetectable. */
         private static boolean isLasting(byte @Nullable [] value) {
             return value != null && StoredValue.expireTsSeconds(value) == 0;
         }
@@ -117,12 +117,12 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
                 });
     }
 
-    @SuppressWarnings("unchecked") // of the method's signature
+    @SuppressWarnings("unchecked") // matches the method's signature
     private static List<RowChange> rows(Object argument) {
         return (List<RowChange>) argument;
     }
 
-    @SuppressWarnings("unchecked") // of the method's signature
+    @SuppressWarnings("unchecked") // matches the method's signature
     private static List<Path> paths(Object argument) {
         return (List<Path>) argument;
     }
@@ -135,7 +135,7 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
     private static final class Slipping {
         private final Engine engine;
         private final Slips slips;
-        /** A key that a publish has not reached, and what it held before. */
+        /** A key that a publish failed to update, and its previous value. */
         private byte @Nullable [] wrongKey;
 
         private byte @Nullable [] wrongValue;
@@ -148,7 +148,7 @@ record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFact
         private void apply(long decree, List<RowChange> rows) {
             List<RowChange> applied = slips.decree == 0 ? slips.spoiled(engine, rows) : rows;
             engine.apply(decree, applied);
-            // Not before: the process may be killed in there, and what it did be lost.
+            // Record it only after the apply, during which the process may be killed and the change lost.
             if (applied != rows) {
                 slips.decree = decree;
             }

@@ -67,13 +67,13 @@ final class StorageFaults {
         later(chance.between(100, 2_500), this::next);
     }
 
-    /** No more damage. A scrub finds the corruption that nothing has read. */
+    /** Stops injecting damage, and scrubs to find corruption that no read has hit. */
     void stop() {
         stopped = true;
         scrubUntilRepaired();
     }
 
-    /** True from a damage until its repair: no other copy may be lost meanwhile. */
+    /** Returns true from an injected fault until its repair. No other copy may be lost in that time. */
     boolean isUnrepaired() {
         SimulatedNode node = victim;
         if (node != null
@@ -110,7 +110,7 @@ final class StorageFaults {
             throw new UncheckedIOException(e);
         }
         for (SimulatedNode each : crashed) {
-            // Often the damaged server is back so long before the others that the leader takes them for dead.
+            // Often restart the other servers so late that the leader declares them dead.
             boolean isLate = each != node && chance.nextBoolean();
             cluster.restartAfter(each, isLate ? chance.between(1_800, 3_000) : chance.between(50, 1_200));
         }
@@ -147,7 +147,7 @@ final class StorageFaults {
             int size = (int) disk.size(path);
             if (size > 0 && !chance.oneIn(3)) {
                 tell(node, kind + " " + damage, path);
-                // The end of a log is where damage can pass for a crash.
+                // Prefer the tail of the file, where corruption can be mistaken for a torn write.
                 apply(
                         disk,
                         path,
@@ -158,7 +158,7 @@ final class StorageFaults {
         }
     }
 
-    /** Flips that bit of the byte at the offset, cuts the file there, or deletes it; durably. */
+    /** Durably flips a bit at the offset, truncates the file there, or deletes the file. */
     static void apply(FileSystem disk, Path path, Damage damage, long offset, int bit) throws IOException {
         if (damage == Damage.MISSING) {
             disk.delete(path);

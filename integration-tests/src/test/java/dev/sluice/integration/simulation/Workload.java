@@ -37,10 +37,10 @@ import java.util.function.BiConsumer;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that read and write a few keys of one app, each one operation after the other, and remember what they heard. */
+/** Simulated clients that read and write a few keys of one app, each sequentially, and record their history. */
 final class Workload {
     private static final int CLIENTS = 3;
-    /** Keys that clients put, set and remove. */
+    /** The number of keys that are put, conditionally set and removed. */
     static final int TEXTS = 6;
 
     private static final int COUNTERS = 2;
@@ -49,7 +49,7 @@ final class Workload {
     private static final HostPort SELF = new HostPort("10.0.9.1", 5000);
     private static final int NOT_FOUND = 1;
     private static final int CHECK_FAILED = 13;
-    /** Most of what a client knows of the primaries is old. */
+    /** Clients rarely refresh their routing, so it is often stale. */
     private static final int REFRESH_ONE_IN = 12;
 
     private static final String COUNTER = "counter-";
@@ -76,7 +76,7 @@ final class Workload {
         this.rpc = cluster.network().client(SELF, process, null);
     }
 
-    /** One client, and where it believes the primaries to be. */
+    /** One client and its cached routing. */
     private static final class Client {
         private final String name;
         private final Map<Integer, HostPort> primaries = new HashMap<>();
@@ -98,7 +98,7 @@ final class Workload {
         return SELF;
     }
 
-    /** Begins; each client rests up to so long between two operations. */
+    /** Starts the clients. Each pauses for up to about {@code restMsMax} between operations. */
     void start(int restMsMax) {
         this.restMsMax = restMsMax;
         for (int i = 0; i < CLIENTS; i++) {
@@ -111,7 +111,7 @@ final class Workload {
         stopped = true;
     }
 
-    /** True once every operation that was begun has ended, one way or the other. */
+    /** Returns true once the workload is stopped and no operation is in flight. */
     boolean isQuiet() {
         return stopped && underWay == 0;
     }
@@ -176,7 +176,7 @@ final class Workload {
         return false;
     }
 
-    /** How histories call a key. */
+    /** Returns the key's name in the history. */
     static String nameOf(byte[] storedKey) {
         return new String(storedKey, 2, storedKey.length - 2, UTF_8);
     }

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Time, the process that runs, what has happened, and the first thing that went wrong. */
+/** The simulation's global state: virtual time, the current process, the event log and the first failure. */
 final class World {
     private static final boolean PRINTS_TRACE = Boolean.getBoolean("sluice.trace");
     private static final int PENDING_TASKS_MAX = 20_000;
@@ -34,12 +34,12 @@ final class World {
         return current;
     }
 
-    /** Number of things that have run so far: orders what happens at the same millisecond. */
+    /** Returns the number of tasks run so far, which orders events within one millisecond. */
     long events() {
         return events;
     }
 
-    /** Runs a task of a process, on its behalf. */
+    /** Runs a task as the given process. */
     void enter(SimulatedProcess process, Runnable task) {
         SimulatedProcess before = current;
         current = process;
@@ -58,7 +58,7 @@ final class World {
         process.afterTask();
     }
 
-    /** Lets time go on while a thread of the running process waits: what else there is to do is done meanwhile. */
+    /** Blocks a thread of the current process, advancing virtual time and running other tasks in the meantime. */
     void await(BooleanSupplier done, long msMax) throws InterruptedException {
         SimulatedProcess waiting = current;
         long endMs = time.nowMs() + msMax;
@@ -108,7 +108,7 @@ final class World {
         return failure != null;
     }
 
-    /** Part of what must be the same in every run of a seed. */
+    /** Adds a line to the trace, whose hash must be identical in every run of a seed. */
     void trace(String line) {
         traceHash = 31 * traceHash + line.hashCode();
         traceHash = 31 * traceHash + time.nowMs();
@@ -117,7 +117,7 @@ final class World {
         }
     }
 
-    /** Something that a reader of a failure wants to know. */
+    /** Adds an event to the log that is printed on failure. */
     void tell(String line) {
         story.add(time.nowMs() + " " + line);
         trace(line);

@@ -1,6 +1,6 @@
 /**
- * A whole cluster in one thread under virtual time, from one seed: real meta servers and replica servers over simulated
- * network, disks, clocks and processes.
+ * Deterministic simulation of a cluster in one thread and in virtual time: real servers on a simulated network, disks, clocks and
+ * processes. Start with {@link dev.sluice.integration.simulation.Simulation}.
  */
 @NullMarked
 package dev.sluice.integration.simulation;
