@@ -66,7 +66,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** One process on the network that plays a whole cluster: the meta leader, and the only replica server. */
+/** A fake cluster on one RPC server, which acts as both the meta leader and the only replica server. */
 final class FakeServer implements AutoCloseable {
     static final Option<Integer> SLOTS = Options.integer("replication", "slots")
             .defaultValue(5)
@@ -80,9 +80,9 @@ final class FakeServer implements AutoCloseable {
     final Map<String, AppInfo> apps = new TreeMap<>();
     final NavigableMap<byte[], byte[]> rows = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     final List<String> requests = Collections.synchronizedList(new ArrayList<>());
-    /** What queries of a load are answered, one after the other; the last stays. */
+    /** Responses to successive bulk load queries. The last one is repeated. */
     final Queue<QueryBulkLoadResponse> loadAnswers = new ConcurrentLinkedQueue<>();
-    /** What queries of a compaction are answered, one after the other; the last stays. */
+    /** Progress values for successive compaction queries. The last one is repeated. */
     final Queue<Integer> compactionPercents = new ConcurrentLinkedQueue<>();
 
     private final RpcIo io = RpcIo.start("fake-server", 1);
@@ -120,7 +120,7 @@ final class FakeServer implements AutoCloseable {
                         .setEnvs(new TreeMap<>()));
     }
 
-    /** The next start, control and clear of a load are refused. */
+    /** Makes subsequent requests to start, control or clear a bulk load fail with this error. */
     void refuseLoads(ErrorCode error, String hint) {
         loadRefusal = error;
         loadHint = hint;

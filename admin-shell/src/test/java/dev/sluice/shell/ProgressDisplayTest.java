@@ -54,7 +54,7 @@ class ProgressDisplayTest {
         assertThat(new ProgressDisplay(new PrintWriter(out), true).isDue(200)).isTrue();
     }
 
-    /** The output without the switching of line wrap, and with {@code <} for the start of a control sequence. */
+    /** Returns the output without the line-wrap escape sequences, and with {@code <} for the start of each other sequence. */
     private String screen() {
         return out.toString().replace("\u001b[", "<").replaceAll("<\\?7[lh]", "");
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** The shell as it is called, against a server on the network. */
+/** Runs the shell from its command line against a fake RPC server. */
 class ShellCommandTest {
     private final FakeServer server = new FakeServer();
     private final StringWriter out = new StringWriter();

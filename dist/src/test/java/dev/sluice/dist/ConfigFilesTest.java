@@ -13,8 +13,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * The annotated files below {@code config/} have every option at its default with its documentation, and are readable.
- * {@code -Dsluice.config.update=true} writes them anew.
+ * Checks that the annotated files in {@code config/} can be parsed and list every option with its default and documentation. {@code
+ * -Dsluice.config.update=true} regenerates them.
  */
 final class ConfigFilesTest {
     private static final Path DIRECTORY = Path.of("..", "config");

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code bin/sluice} as in an unpacked package, with a program in Java's place that prints what it was given. */
+/** Runs {@code bin/sluice} as in an unpacked distribution, with a stub for {@code java} that prints its arguments. */
 class LauncherTest {
     private static final String JAVA = """
             #!/bin/sh
@@ -36,7 +36,7 @@ class LauncherTest {
     @TempDir
     Path home;
 
-    /** Java 17 reads names by the locale, which is ASCII for what a service manager starts. */
+    /** Java 17 decodes file names using the locale, which is ASCII under a service manager. */
     @Test
     void javaHasALocaleThatKnowsAllLetters() throws Exception {
         assertThat(run("fileset", Map.of())).startsWith("účty, locale 'C.UTF-8'");
@@ -47,7 +47,7 @@ class LauncherTest {
                 .startsWith("účty, locale ''");
     }
 
-    /** The JVM of this test finds out for itself what the machine or its container has. */
+    /** The test's JVM determines the memory of the machine or container independently of the launcher. */
     @Test
     void theHeapOfAServerSuitsTheMemory() throws Exception {
         var system = (com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -59,7 +59,7 @@ class LauncherTest {
                 .endsWith(", -Xmx77m");
     }
 
-    /** A start that unpacks RocksDB's library takes a fifth of a second more. */
+    /** Extracting the RocksDB native library adds about 200 ms to startup. */
     @Test
     void javaFindsUnpackedLibraries() throws Exception {
         assertThat(run("fileset", Map.of())).as("none there").contains("libraries ''");
@@ -71,7 +71,7 @@ class LauncherTest {
                 .contains("libraries '/mine:" + libraries + "'");
     }
 
-    /** With those of other jars, or of another Java, it would start more slowly than with none. */
+    /** A class data sharing archive built for other jars or another JVM makes startup slower than no archive. */
     @Test
     void javaIsOnlyGivenClassesThatFit() throws Exception {
         Path release = Files.createDirectories(home.resolve("jre")).resolve("release");
@@ -90,7 +90,7 @@ class LauncherTest {
         assertThat(run("fileset", Map.of())).as("a newer Java").contains("classes ''");
     }
 
-    /** An earlier one does not start with them. */
+    /** Older JVMs fail to start with these flags. */
     @Test
     void onlyAJavaThatWarnsOfNativeAccessIsToldToAllowIt() throws Exception {
         assertThat(run("shell", Map.of())).contains("access ''");
@@ -107,7 +107,7 @@ class LauncherTest {
         Path java = Files.createDirectories(home.resolve("jre/bin")).resolve("java");
         Files.writeString(java, JAVA);
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
-        // The word is written in the script, so that it does not depend on this JVM's own locale.
+        // The non-ASCII argument is passed through a script so that it does not depend on this JVM's locale.
         Path script = Files.writeString(home.resolve("start.sh"), "exec bash bin/sluice " + command + " 'účty'\n");
         ProcessBuilder builder = new ProcessBuilder("bash", script.toString()).directory(home.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Nobody sees that the other commands are not there. */
+/** Checks that loading only the named subcommand makes no difference that a user can see. */
 class NamedCommandTest {
     @Test
     void allCommandsHaveTheSameHelp() {

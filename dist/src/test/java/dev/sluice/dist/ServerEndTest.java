@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What a service manager sees of a server that it asks to end. */
+/** Tests the exit code of a server that receives SIGTERM. */
 class ServerEndTest {
     @Test
     void aServerThatIsAskedToEndEndsWithItsOwnResult() throws Exception {
@@ -41,7 +41,7 @@ class ServerEndTest {
         }
     }
 
-    /** Runs until it is asked to end. */
+    /** A child process that runs until it receives SIGTERM. */
     static final class Child {
         private Child() {}
 

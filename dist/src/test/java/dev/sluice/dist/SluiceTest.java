@@ -49,7 +49,7 @@ final class SluiceTest {
                 .contains("'fileset build --help' tells more");
     }
 
-    /** The word is no address, so that nothing is connected to. */
+    /** The value is not a valid address, so no connection is attempted. */
     @Test
     void theMetaServersMayStandInTheEnvironment() throws Exception {
         for (String words : List.of("shell -c nodes", "doctor")) {

@@ -83,7 +83,7 @@ class FilesetCommandTest {
         assertThat(out.toString()).contains("2 rows");
     }
 
-    /** As in a directory with the same files. */
+    /** Pieces passed as separate inputs behave like a directory that contains them. */
     @Test
     void piecesOfOneFileNeedOneHeader() throws Exception {
         Path pieces = Files.createDirectory(directory.resolve("pieces"));
@@ -129,7 +129,7 @@ class FilesetCommandTest {
         assertThat(err.toString()).contains("--max-errors=2");
     }
 
-    /** An input, by whatever name, or a key: what is there is lost once it is opened for writing. */
+    /** Opening the bad-rows file for writing would destroy an input (under any path) or a key file of that name. */
     @Test
     void badRowsReplaceNothingButBadRows() throws Exception {
         Path days = Files.createDirectory(directory.resolve("days"));
@@ -160,7 +160,7 @@ class FilesetCommandTest {
         assertThat(err.toString()).contains("none/bad.jsonl: there is no directory " + directory.resolve("none"));
     }
 
-    /** As a script does that runs every day, also where the file lies beside the rows. */
+    /** A daily script reuses the same bad-rows file, which may be in the input directory. */
     @Test
     void badRowsReplaceThoseOfAnEarlierBuild() throws Exception {
         Path days = Files.createDirectory(directory.resolve("days"));
@@ -196,7 +196,7 @@ class FilesetCommandTest {
         assertThat(out.toString()).contains("partition_count  : 4");
     }
 
-    /** What was there before is left as it was. */
+    /** The existing file set is left unchanged. */
     @Test
     void anInputWithoutRowsIsAFaultUnlessItMayBeEmpty() throws Exception {
         assertThat(build(input("rows.csv", "hash_key,value\na,1\n"))).isZero();
@@ -214,7 +214,7 @@ class FilesetCommandTest {
         assertThat(build(done.toString(), "--allow-empty")).as(err.toString()).isZero();
     }
 
-    /** A packed file has its checksums behind the text, which is nonsense before they tell. */
+    /** A compressed file has its checksum at the end, so corrupt data yields garbage rows before it is detected. */
     @Test
     void damageIsNamedAndNotTheBadRowsThatItMakes() throws Exception {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
@@ -278,7 +278,7 @@ class FilesetCommandTest {
         assertThat(out.toString()).contains("1 fault");
     }
 
-    /** Each file that is wrong has a line of its own. */
+    /** Each corrupt file is reported on its own line. */
     @Test
     void everyFaultIsToldAndNotOnlyTheFirst() throws Exception {
         StringBuilder rows = new StringBuilder("hash_key,value\n");

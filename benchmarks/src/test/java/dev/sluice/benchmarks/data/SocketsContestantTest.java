@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class SocketsContestantTest {
-    /** No divisor of the kinds of operations: each kind goes over each socket. */
+    /** Does not divide the number of operation types, so every type is sent over every socket. */
     private static final int SERVERS = 2;
     /** Larger than the buffers at both ends. */
     private static final int VALUE_BYTES = 150_000;

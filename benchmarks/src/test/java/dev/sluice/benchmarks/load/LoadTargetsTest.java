@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Which targets a run is held against, and how it is told. */
+/** Tests which performance targets apply to a run and how they are reported. */
 final class LoadTargetsTest {
     private static final LoadCase ALONE =
             new LoadCase(LoadCase.Mode.MERGE, LoadCase.Transfer.EACH, LoadCase.Into.EMPTY, false);

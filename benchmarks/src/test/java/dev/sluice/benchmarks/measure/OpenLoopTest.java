@@ -39,7 +39,7 @@ final class OpenLoopTest {
         AtomicInteger left = new AtomicInteger(operations);
         AtomicInteger most = new AtomicInteger();
         Thread system = new Thread(() -> {
-            // Nothing ends before the loop has begun all that it may.
+            // No operation completes until the loop has reached its in-flight limit.
             await().until(() -> underway.size() >= OpenLoop.UNDERWAY_MAX);
             for (int i = 0; i < operations; i++) {
                 most.accumulateAndGet(underway.size(), Math::max);

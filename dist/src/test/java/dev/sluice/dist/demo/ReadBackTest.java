@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo's judgement: it must see a row that is wrong, and one that is missing. */
+/** Checks that the demo's verification detects wrong rows and missing rows. */
 final class ReadBackTest {
     private static final int TIMEOUT_MS = 60_000;
 
@@ -118,7 +118,7 @@ final class ReadBackTest {
         assertThat(readBack.examples()).contains("x", "y").doesNotContain("z");
     }
 
-    /** A row that was not kept may have been right in the end; that is not known, so it is not called right. */
+    /** A row whose data was not retained may be correct, but that is unknown, so it is not counted as correct. */
     @Test
     void whatWasNotKeptIsNotCalledRight() {
         ReadBack readBack = ReadBack.passes(table, 0, 1).get(0);

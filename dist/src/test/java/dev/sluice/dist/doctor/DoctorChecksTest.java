@@ -78,7 +78,7 @@ class DoctorChecksTest {
                     .contains("ss -ltnp");
         }
         assertThat(AddressCheck.of("ports", taken, server -> false).fact()).isEqualTo("is free");
-        // Set aside for documentation: nobody has it.
+        // This address is reserved for documentation, so no machine has it.
         assertThat(AddressCheck.of("ports", new HostPort("192.0.2.1", 1), server -> false)
                         .fact())
                 .isEqualTo("this machine does not have the address 192.0.2.1");
@@ -123,7 +123,7 @@ class DoctorChecksTest {
                 .satisfies(finding -> assertThat(finding.about()).isEqualTo("replicas of 10.0.0.1:34801"));
     }
 
-    /** They hold up writes, and partitions look healthy. */
+    /** Full disks block writes while the partitions still look healthy. */
     @Test
     void disksOfOtherServersAreTold() {
         DiskInfo well = new DiskInfo().setFullDir("/d1").setDiskCapacityMb(1000).setDiskAvailableMb(100);

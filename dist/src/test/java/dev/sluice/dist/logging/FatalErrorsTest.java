@@ -15,7 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Whoever meets the error, and whatever is done with it there: the process ends so that it is started again, and says why. */
+/** Checks that a fatal error on any thread, even if caught, makes the process print the cause and exit so it is restarted. */
 class FatalErrorsTest {
     private static final String LAST_WORDS = "This server cannot go on and ends with exit code 3";
 
@@ -69,7 +69,7 @@ class FatalErrorsTest {
         return new Ended(process.exitValue(), log);
     }
 
-    /** Has the log and the end of a server, and one thing that goes wrong. */
+    /** A child process with a server's logging and shutdown handling that triggers one failure. */
     static final class Child {
         private static final int MUCH = 1 << 30;
 

@@ -15,7 +15,7 @@ class LoggingTest {
     @TempDir
     Path directory;
 
-    /** In a container without a hardware address Netty warns of that at each start, and so does the one that Ratis has. */
+    /** In a container without a MAC address, both Netty and the copy shaded into Ratis warn at every start. */
     @ParameterizedTest
     @EnumSource
     void aMissingHardwareAddressIsNotLogged(Logging logging) {
@@ -30,7 +30,7 @@ class LoggingTest {
         }
     }
 
-    /** Hadoop's client logs the whole exception as a warning, and throws it as well. */
+    /** The Hadoop client logs the exception with its stack trace as a warning and also throws it. */
     @ParameterizedTest
     @EnumSource
     void noStackTraceStandsBeforeTheErrorOfAnHdfsThatWantsATicket(Logging logging) {
@@ -44,7 +44,7 @@ class LoggingTest {
         }
     }
 
-    /** Nothing but what matters to whoever runs it, and that beside what the tool prints. */
+    /** A tool logs only warnings and errors, and keeps them out of its standard output. */
     @Test
     void aToolLogsOnStandardErrorWhatItWarnsOf() throws Exception {
         Process tool = new ProcessBuilder(

@@ -56,7 +56,7 @@ class FreePortsTest {
         assertTrue(Collections.disjoint(own, others), own + " and " + others);
     }
 
-    /** What the other process runs. */
+    /** The main class of the second process. */
     static final class Other {
         private Other() {}
 

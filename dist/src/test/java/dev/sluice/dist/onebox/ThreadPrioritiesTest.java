@@ -37,9 +37,9 @@ class ThreadPrioritiesTest {
         assertTrue(Files.readString(Path.of("../bin/sluice")).contains(String.join(" ", ThreadPriorities.JVM_OPTIONS)));
     }
 
-    /** Prints the nice values of its main thread and of one of loads. */
+    /** Prints the nice values of its main thread and of a bulk load thread. */
     static final class Child {
-        /** In what follows the name in parentheses. */
+        /** Index of the nice value among the {@code stat} fields that follow the parenthesized command name. */
         private static final int NICE_FIELD = 16;
 
         private Child() {}

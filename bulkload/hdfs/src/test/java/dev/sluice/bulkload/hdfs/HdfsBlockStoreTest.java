@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Against a real HDFS. */
+/** Runs the block store contract against a real HDFS. */
 @Tag("long")
 class HdfsBlockStoreTest extends BlockStoreContract {
     private static @Nullable HdfsServer server;
@@ -93,7 +93,7 @@ class HdfsBlockStoreTest extends BlockStoreContract {
         }
     }
 
-    /** What the data node does not serve may be served later: the load asks again. */
+    /** The data node may come back, so the bulk load must retry. */
     @Test
     void aDataNodeThatIsGoneForAWhileIsATransientFailure() throws Exception {
         BlockStore opened = store();
@@ -140,7 +140,7 @@ class HdfsBlockStoreTest extends BlockStoreContract {
                 .satisfies(e -> isOfKind(e, Kind.PERMANENT, "no-such-host.invalid"));
     }
 
-    /** As a server finds it: by the type that its section gives, and two of them beside each other. */
+    /** Looks up the store as a server does, by the type in its configuration section, with two stores configured. */
     @Test
     void sectionsOfTheTypeAreOpenedByName() throws Exception {
         String nameNode = "hdfs://127.0.0.1:" + server().port();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Against a real HDFS that wants Kerberos. */
+/** Tests the store against a real HDFS that requires Kerberos. */
 @Tag("long")
 class KerberosTest {
     @TempDir

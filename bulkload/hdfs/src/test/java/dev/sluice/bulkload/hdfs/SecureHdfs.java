@@ -14,8 +14,8 @@ import org.apache.kerby.kerberos.kerb.KrbException;
 import org.apache.kerby.kerberos.kerb.server.SimpleKdcServer;
 
 /**
- * An HDFS that wants Kerberos, and the server that gives out its tickets, in this process and on loopback. Java and Hadoop know one
- * realm for the whole process, so a test with it has one of its own.
+ * A Kerberos-secured HDFS and its KDC, both in-process and on loopback. Java and Hadoop support one realm per JVM, so a test that uses this
+ * class needs its own JVM.
  */
 final class SecureHdfs implements AutoCloseable {
     private static final String REALM = "SLUICE.TEST";
@@ -69,12 +69,12 @@ final class SecureHdfs implements AutoCloseable {
         return cluster;
     }
 
-    /** What a client needs to know. */
+    /** Returns the directory with the client configuration. */
     Path configDirectory() {
         return directory.resolve("config");
     }
 
-    /** Makes users, and a file with their keys. */
+    /** Creates the principals and returns a keytab with their keys. */
     Path keytab(String... principals) throws KrbException {
         Path keytab = directory.resolve(principals[0].replace('/', '-') + ".keytab");
         for (String principal : principals) {

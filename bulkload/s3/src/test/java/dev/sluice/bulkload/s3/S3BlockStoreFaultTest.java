@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the store makes of servers that answer badly or not at all. */
+/** Tests how the store handles servers that respond incorrectly or not at all. */
 class S3BlockStoreFaultTest {
     @TempDir
     Path directory;
@@ -132,7 +132,7 @@ class S3BlockStoreFaultTest {
                 .hasMessageContaining(words);
     }
 
-    /** The answer to a HEAD has no words. */
+    /** A response to HEAD has no body, so only the status is available. */
     @ParameterizedTest
     @CsvSource({"503, TRANSIENT", "403, PERMANENT", "400, PERMANENT", "500, TRANSIENT"})
     void anAnswerWithoutWordsIsUnderstood(int status, Kind kind) {
@@ -230,7 +230,7 @@ class S3BlockStoreFaultTest {
         in.close();
     }
 
-    /** Somebody who closes early does not wait for the rest, and does not lose the connection's place. */
+    /** Closing a stream early neither waits for the remaining data nor leaks a slot in the connection pool. */
     @Test
     void streamsClosedEarlyDoNotUseUpTheConnections() throws Exception {
         reopen("connections_max=1", "timeout_ms=800");
@@ -263,7 +263,7 @@ class S3BlockStoreFaultTest {
         assertThat(clientPorts).hasSize(1);
     }
 
-    /** The time-out is for each answer, and not for all that comes with it. */
+    /** The timeout applies to each wait for the server, not to reading the whole body. */
     @Test
     void whoReadsSlowlyIsNotCutOff() throws Exception {
         reopen("timeout_ms=1000");
@@ -282,7 +282,7 @@ class S3BlockStoreFaultTest {
         }
     }
 
-    /** The status comes before the server knows how the commit of many parts ends. */
+    /** The server sends the status before it knows whether completing the multipart upload succeeds. */
     @Test
     void aCommitThatFailsWithTheStatusOfSuccessHasFailed() throws Exception {
         reopen("part_bytes=5242880");
@@ -317,7 +317,7 @@ class S3BlockStoreFaultTest {
                 .hasMessageContaining("was asked for bytes from 3 and gave the whole file");
     }
 
-    /** The server's HTTP library leaves the length out if it is told that there is no body. */
+    /** The mock's HTTP library omits Content-Length for a response without a body. */
     @Test
     void aServerThatDoesNotSayHowLongAFileIsIsFoundOut() {
         answer = exchange -> exchange.sendResponseHeaders(200, -1);
@@ -379,7 +379,7 @@ class S3BlockStoreFaultTest {
         assertThat(requests).isEmpty();
     }
 
-    /** Opening asks nobody. */
+    /** Also checks that opening the store sends no request. */
     @Test
     void aClosedStoreSaysSo() throws Exception {
         assertThat(requests).isEmpty();
@@ -404,7 +404,7 @@ class S3BlockStoreFaultTest {
         in.close();
     }
 
-    /** Some servers refuse a request because of If-None-Match: they are asked for the file instead, and told once only. */
+    /** Some servers reject If-None-Match. The store then checks for the file instead and stops sending the header. */
     @Test
     void aServerThatKnowsNoConditionsGetsItsFiles() throws Exception {
         Set<String> there = ConcurrentHashMap.newKeySet();
@@ -455,7 +455,7 @@ class S3BlockStoreFaultTest {
         }
     }
 
-    /** The first 500 of 1000 bytes. */
+    /** Sends only the first 500 of 1000 announced bytes. */
     private static void half(HttpExchange exchange) throws IOException {
         exchange.getResponseHeaders().add("Content-Range", "bytes 0-999/1000");
         exchange.sendResponseHeaders(206, 1000);
@@ -463,7 +463,7 @@ class S3BlockStoreFaultTest {
         exchange.getResponseBody().flush();
     }
 
-    /** How the server treats a request. */
+    /** The mock server's request handler. */
     private interface Answer {
         void to(HttpExchange exchange) throws IOException, InterruptedException;
     }

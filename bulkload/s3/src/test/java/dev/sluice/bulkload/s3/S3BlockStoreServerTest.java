@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** With a server that is killed and comes back with its files. */
+/** Tests the store against a server that is killed and restarted with its data intact. */
 @Tag("long")
 class S3BlockStoreServerTest {
     private static final int PART_BYTES = 5 * 1024 * 1024;

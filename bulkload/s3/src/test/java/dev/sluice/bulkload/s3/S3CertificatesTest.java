@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the store makes of the certificate of a server. */
+/** Tests how the store validates a server's TLS certificate. */
 @Tag("long")
 final class S3CertificatesTest {
     private static final String PASSWORD = "changeit";
-    /** Where the JVM looks for the authorities that it trusts. */
+    /** The system property that locates the JVM's trust store. */
     private static final String TRUSTED = "javax.net.ssl.trustStore";
 
     private static final String TRUSTED_PASSWORD = "javax.net.ssl.trustStorePassword";
@@ -107,7 +107,7 @@ final class S3CertificatesTest {
         keytool("server", "-genkeypair", "-keyalg", "EC", "-dname", "CN=server", "-ext", "san=ip:127.0.0.1");
     }
 
-    /** Starts a server with the keys, and opens the store there. */
+    /** Starts an HTTPS server with the generated keys and opens a store on it. */
     private BlockStore openAtServer() throws Exception {
         HttpsServer started = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server = started;
@@ -139,7 +139,7 @@ final class S3CertificatesTest {
         return context;
     }
 
-    /** Runs the JDK's tool on the key store of that name. */
+    /** Runs the JDK's keytool on the named key store. */
     private void keytool(String store, String... arguments) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());

@@ -37,7 +37,7 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityRespon
 import software.amazon.awssdk.services.sts.model.Credentials;
 import software.amazon.awssdk.services.sts.model.StsException;
 
-/** Credentials that a service gives out. The service is a mock: nothing here leaves the process. */
+/** Tests credentials issued by a token service. The service is a mock, so no request leaves the process. */
 class S3CredentialsTest {
     private static final String ROLE = "arn:aws:iam::123456789012:role/loader";
     private static final Credentials OF_THE_ROLE = Credentials.builder()
@@ -87,7 +87,7 @@ class S3CredentialsTest {
                 "aws_secret_access_key = only-for-this-test");
     }
 
-    /** What Kubernetes gives to a pod whose service account has a role; there these are variables of the environment. */
+    /** Uses the settings that Kubernetes passes as environment variables to a pod whose service account has a role. */
     @Test
     void aPodHasTheRoleOfItsServiceAccount() throws Exception {
         when(service.assumeRoleWithWebIdentity(any(AssumeRoleWithWebIdentityRequest.class)))
@@ -105,7 +105,7 @@ class S3CredentialsTest {
         return token;
     }
 
-    /** From a file, and from the SDK's chain of places, which keeps no causes. */
+    /** Covers both a credentials file and the SDK's provider chain, which drops exception causes. */
     @ParameterizedTest
     @CsvSource({
         "503, ServiceUnavailable, TRANSIENT",
@@ -149,7 +149,7 @@ class S3CredentialsTest {
         assertThat(failure("")).hasMessageEndingWith("there is no file " + token);
     }
 
-    /** The token lies in the home directory; there is none in a test. */
+    /** The SSO token is cached in the home directory, and the test has none. */
     @Test
     void singleSignOnLooksForItsToken() throws Exception {
         String file = credentialsFile(
@@ -168,7 +168,7 @@ class S3CredentialsTest {
                 + Files.writeString(directory.resolve("credentials"), String.join("\n", lines) + "\n");
     }
 
-    /** What a call says that finds no credentials. */
+    /** Returns the exception reported when credentials cannot be obtained. */
     private static BlockStoreException failure(String args) {
         return new S3Failures(settings(args)).of("file", catchThrowable(() -> accessKeyId(args)));
     }

@@ -102,7 +102,7 @@ class S3SettingsTest {
                 .hasMessageContaining(message);
     }
 
-    /** Arguments are logged and shown, so somebody who puts a secret there is told so, and it is not repeated. */
+    /** Arguments are logged and displayed, so a secret among them is rejected with a message that does not repeat it. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -140,7 +140,7 @@ class S3SettingsTest {
                 .containsExactly(tuple("s3_service", "s3"));
     }
 
-    /** What is asked of them goes to the server of each; a server that knows both starts without asking either. */
+    /** Each store uses its own endpoint, and neither endpoint is contacted at startup. */
     @Test
     void twoServicesOfOneTypeAreTwoStores() throws Exception {
         try (BlockStores stores = new BlockStores(List.of(

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tasks and jobs that fail, at every step of a set's way. */
+/** Tests task and job failures at every stage of writing a file set. */
 @Tag("long")
 class FailedJobTest {
     private static final int PARTITIONS = 4;
@@ -122,7 +122,7 @@ class FailedJobTest {
     void aManifestOrDescriptionThatCannotBeWrittenLeavesTheOlderSet() throws Exception {
         save(older.data());
         SortedSet<String> names = WrittenSet.names(root);
-        // Files get their names when they are whole.
+        // Files get their final names only when they are complete.
         for (int last = 1; last <= PARTITIONS + 1; last++) {
             int failing = last;
             AtomicInteger small = new AtomicInteger();
@@ -157,7 +157,7 @@ class FailedJobTest {
     }
 
     private void awaitNames(SortedSet<String> names) {
-        // Tasks that are no longer wanted end when they notice it, which may be after the job's end.
+        // Cancelled tasks stop asynchronously, possibly after the job has ended.
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() -> assertThat(WrittenSet.names(root)).isEqualTo(names));
     }

@@ -15,23 +15,23 @@ import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.security.AccessControlException;
 import org.apache.hadoop.util.Progressable;
 
-/** The file system of the machine, with a will of its own: files that a test names may not be written, or not be read. */
+/** A local file system with fault injection: writes or reads of the files that a test selects fail. */
 public final class FaultyFileSystem extends RawLocalFileSystem {
     private static final Queue<String> OPENED = new ConcurrentLinkedQueue<>();
     private static volatile Predicate<Path> fault = path -> false;
     private static volatile Predicate<Path> openFault = path -> false;
 
-    /** Makes the files fail for which that is true, each after a part of it was written. */
+    /** Makes writes to matching files fail partway through. */
     static void failOn(Predicate<Path> newFault) {
         fault = newFault;
     }
 
-    /** Makes the files fail for which that is true, each when it is opened to be read. */
+    /** Makes matching files fail when they are opened for reading. */
     static void failOnOpen(Predicate<Path> newFault) {
         openFault = newFault;
     }
 
-    /** What option {@code fs.faulty.name} said when each of them was opened. */
+    /** Returns the value of option {@code fs.faulty.name} at the time each file was opened. */
     static List<String> namesOfOpened() {
         return List.copyOf(OPENED);
     }

@@ -11,7 +11,7 @@ import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.sources.RelationProvider;
 import org.junit.jupiter.api.Test;
 
-/** What jobs name that were written for the first release. */
+/** Checks that the names used by jobs written for the first release still resolve. */
 final class FirstReleaseTest {
     @Test
     void theSourceHasItsNames() throws Exception {

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.store.BlockStoreContract;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.RawLocalFileSystem;
 
-/** On the disk of this machine. */
+/** Runs the block store contract on the local file system. */
 class HadoopStoreTest extends BlockStoreContract {
     @Override
     protected boolean links() {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sets as jobs read them. */
+/** Tests reading file sets in Spark jobs. */
 @Tag("long")
 class LoadTest {
     private static final SparkSession SPARK = TestSession.SPARK;
@@ -162,7 +162,7 @@ class LoadTest {
                                 : "orders: the set is being replaced, read it again when that is done");
     }
 
-    /** Hadoop hands out the file system that it has for a path, whatever the configuration says. */
+    /** Hadoop returns its cached file system for a path regardless of the configuration passed in. */
     @Test
     void optionsOfHadoopCountThoughItHasTheFileSystemAlready() {
         String path = "faulty:" + root.resolve(LOCATION.directory());

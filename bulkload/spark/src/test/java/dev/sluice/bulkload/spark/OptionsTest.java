@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is refused before a job begins, and the words that it is refused with. */
+/** Tests which options are rejected before a job starts, and with which messages. */
 class OptionsTest {
     @TempDir
     private Path root;

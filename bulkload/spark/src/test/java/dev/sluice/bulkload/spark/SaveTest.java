@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
-/** Sets that jobs write, as a load reads them. */
+/** Writes file sets in Spark jobs and reads them back as a bulk load would. */
 @Tag("long")
 class SaveTest {
     private static final SparkSession SPARK = TestSession.SPARK;
@@ -299,7 +299,7 @@ class SaveTest {
         }
     }
 
-    /** The description with what it says of the manifests that are there. */
+    /** Returns the info updated to match the manifests on disk. */
     private BulkLoadInfo described(BulkLoadInfo info) throws Exception {
         List<Manifest> manifests = new ArrayList<>();
         for (int i = 0; i < info.partitionCount(); i++) {

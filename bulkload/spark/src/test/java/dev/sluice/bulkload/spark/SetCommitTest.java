@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which files stay, and which go. */
+/** Tests which files are kept and which are deleted. */
 class SetCommitTest {
     private static final String JOB = "job2-";
     private static final long NOW_MS = 1_800_000_000_000L;

@@ -13,7 +13,7 @@ import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 
-/** Input of the tests: rows with the columns id, field, v, in no order. */
+/** Test input: unsorted rows with the columns id, field and v. */
 final class TestRows {
     private static final StructType SCHEMA = new StructType()
             .add("id", DataTypes.StringType)
@@ -27,7 +27,7 @@ final class TestRows {
         this.model = new Model(partitionCount);
     }
 
-    /** That many rows, whose values say which set they are of. */
+    /** Generates {@code count} rows whose values identify the file set they belong to. */
     static TestRows of(int count, int partitionCount, String set) {
         TestRows made = new TestRows(partitionCount);
         Random random = new Random(count);

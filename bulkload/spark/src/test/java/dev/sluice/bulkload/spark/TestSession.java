@@ -2,7 +2,7 @@ package dev.sluice.bulkload.spark;
 
 import org.apache.spark.sql.SparkSession;
 
-/** The one session of all tests: two tasks at a time, and each may be tried three times. */
+/** The Spark session shared by all tests: two concurrent tasks, with up to three attempts each. */
 final class TestSession {
     static final SparkSession SPARK = SparkSession.builder()
             .master("local[2,3]")
@@ -12,7 +12,7 @@ final class TestSession {
             .config("spark.driver.bindAddress", "127.0.0.1")
             .config("spark.sql.shuffle.partitions", "3")
             .config("spark.sql.warehouse.dir", "target/spark-warehouse")
-            // The stricter one: what travels between tasks and driver must do with either.
+            // Kryo is the stricter serializer. Objects sent between tasks and the driver must work with both.
             .config("spark.serializer", "org.apache.spark.serializer.KryoSerializer")
             .config("spark.hadoop.fs.faulty.impl", FaultyFileSystem.class.getName())
             .getOrCreate();

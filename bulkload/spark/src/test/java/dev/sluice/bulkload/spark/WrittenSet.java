@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** A set on disk as a load would read it, and what it should hold. Bytes are compared in hex, whose order is the same. */
+/** Reads a file set from disk and models its expected content. Bytes are compared as hex, which preserves their order. */
 final class WrittenSet {
     static final FileSetLocation LOCATION = new FileSetLocation("", "c1", "orders");
 
@@ -44,7 +44,7 @@ final class WrittenSet {
         }
     }
 
-    /** The rows of every partition, each file and row verified. Fails if there are files that nobody names. */
+    /** Returns the rows of each partition after verifying every file and row. Fails if there are unreferenced files. */
     static List<SortedMap<String, String>> read(Path root) throws Exception {
         SortedSet<String> named = new TreeSet<>();
         named.add(FileSetLocation.INFO_NAME);
@@ -74,7 +74,7 @@ final class WrittenSet {
         return partitions;
     }
 
-    /** All files below the set's directory, as they are. */
+    /** Lists all files under the file set's directory, referenced or not. */
     static SortedSet<String> names(Path root) throws IOException {
         Path directory = root.resolve(LOCATION.directory());
         SortedSet<String> names = new TreeSet<>();
@@ -101,7 +101,7 @@ final class WrittenSet {
         return rows;
     }
 
-    /** What a set should hold. */
+    /** The expected content of a file set. */
     static final class Model {
         private final List<SortedMap<String, String>> partitions = new ArrayList<>();
 
