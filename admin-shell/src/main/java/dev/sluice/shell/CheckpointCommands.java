@@ -2,7 +2,7 @@ package dev.sluice.shell;
 
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.OperationId;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.common.view.TextTable;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +39,8 @@ final class CheckpointCommands {
         }
         session.say(
                 json,
-                "checkpoint " + end.epoch() + " of app '" + app + "' is complete: " + Count.of(end.rows(), "row") + ", "
-                        + Figures.bytes(end.bytes()) + " in " + end.place(),
+                "checkpoint " + end.epoch() + " of app '" + app + "' is complete: " + CountFormat.of(end.rows(), "row")
+                        + ", " + Figures.bytes(end.bytes()) + " in " + end.place(),
                 Map.of("epoch", end.epoch(), "rows", end.rows(), "bytes", end.bytes(), "place", end.place()));
         return Shell.DONE;
     }

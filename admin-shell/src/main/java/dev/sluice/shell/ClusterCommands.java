@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.ClientException;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.ServerInfo;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.view.NodeView;
 import dev.sluice.common.view.NodeView.Release;
 import dev.sluice.common.view.TextTable;
@@ -107,7 +107,7 @@ final class ClusterCommands {
                 JsonNode info = JSON.readTree(session.admin().remoteCommand(node, ServerInfo.COMMAND, List.of()));
                 return new Release(
                         info.path("version").asText(),
-                        info.path(ServerInfo.NEWEST_FORMAT).asText(String.valueOf(Formats.FIRST)));
+                        info.path(ServerInfo.NEWEST_FORMAT).asText(String.valueOf(FormatVersions.FIRST)));
             } catch (ClientException | JsonProcessingException e) {
                 return new Release("? " + e.getMessage(), "");
             }

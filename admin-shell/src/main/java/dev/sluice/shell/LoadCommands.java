@@ -9,7 +9,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -407,12 +407,12 @@ final class LoadCommands {
             long hidden = kept.writesHiddenBy(target);
             if (hidden > 0 && !hideWrites) {
                 throw new ShellFailure("rolling app '" + name + "' back to generation " + target + " would hide "
-                        + Count.of(hidden, "row")
+                        + CountFormat.of(hidden, "row")
                         + " written since the switch; --hide-writes does it all the same (what is hidden is kept in its "
                         + "generation)");
             }
             String started = "rollback to generation " + target + " begins"
-                    + (hidden > 0 ? ", hides " + Count.of(hidden, "row") : "");
+                    + (hidden > 0 ? ", hides " + CountFormat.of(hidden, "row") : "");
             return start(
                     session, json, "rollback", () -> session.tracker().startRollback(name, target), started, watch);
         }

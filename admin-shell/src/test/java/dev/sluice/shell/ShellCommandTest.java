@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.ErrorCode;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -181,7 +181,7 @@ class ShellCommandTest {
         assertThat(out.toString())
                 .contains("127.0.0.9:9")
                 .containsPattern(server.address() + "  ALIVE    2              2              0 +Sluice .* "
-                        + Formats.NEWEST + "\n")
+                        + FormatVersions.NEWEST + "\n")
                 .contains("total_node_count   : 2\nalive_node_count   : 1\nunalive_node_count : 1\n");
     }
 

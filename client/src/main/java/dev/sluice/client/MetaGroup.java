@@ -3,7 +3,7 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.MetaServers;
+import dev.sluice.common.rpc.MetaLeaderDiscovery;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcClient;
@@ -167,7 +167,7 @@ final class MetaGroup {
         private void lookElsewhere(HostPort silent, int attempt) {
             List<HostPort> others =
                     servers.stream().filter(server -> !server.equals(silent)).toList();
-            WhenDone.run(MetaServers.findLeader(rpc, others, options.attemptTimeoutMs()), (found, failure) -> {
+            WhenDone.run(MetaLeaderDiscovery.findLeader(rpc, others, options.attemptTimeoutMs()), (found, failure) -> {
                 if (found != null && found.isPresent() && !found.get().equals(silent) && end(attempt)) {
                     follow(found.get());
                     attempt();
@@ -180,7 +180,7 @@ final class MetaGroup {
             switch (error) {
                 case ERR_FORWARD_TO_OTHERS -> {
                     if (reply instanceof QueryConfigResponse answer) {
-                        onFollower(target, MetaServers.leaderNamedBy(answer));
+                        onFollower(target, MetaLeaderDiscovery.leaderNamedBy(answer));
                     } else {
                         askForLeader(target);
                     }
@@ -206,8 +206,8 @@ final class MetaGroup {
             QueryConfigRequest anyApp = new QueryConfigRequest().setAppName("").setPartitionIndices(List.of());
             WhenDone.run(
                     rpc.call(follower, AdminRpcs.QUERY_CONFIG, header, anyApp),
-                    (reply, failure) ->
-                            onFollower(follower, reply == null ? Optional.empty() : MetaServers.leaderNamedBy(reply)));
+                    (reply, failure) -> onFollower(
+                            follower, reply == null ? Optional.empty() : MetaLeaderDiscovery.leaderNamedBy(reply)));
         }
 
         private void onFollower(HostPort target, Optional<HostPort> named) {
@@ -267,7 +267,7 @@ final class MetaGroup {
     private void learn(TBase<?, ?> reply) {
         if (reply instanceof ClusterInfoResponse info) {
             synchronized (this) {
-                servers = MetaServers.learned(info, servers);
+                servers = MetaLeaderDiscovery.learned(info, servers);
             }
             learnedMs = loop.nowMs();
         } else if (loop.nowMs() - learnedMs > LEARN_MS) {

@@ -1,6 +1,6 @@
 package dev.sluice.dist;
 
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,7 +31,7 @@ final class VersionCommand implements Runnable {
         static String text() {
             String version = Sluice.class.getPackage().getImplementationVersion();
             return "sluice " + (version == null ? "(not packaged)" : version) + ", Java " + Runtime.version()
-                    + ", reads format versions " + Formats.FIRST + " to " + Formats.NEWEST;
+                    + ", reads format versions " + FormatVersions.FIRST + " to " + FormatVersions.NEWEST;
         }
     }
 }

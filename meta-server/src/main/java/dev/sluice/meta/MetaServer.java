@@ -13,24 +13,24 @@ import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.Settings;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.http.CommonRoutes;
-import dev.sluice.common.http.EntityRoute;
 import dev.sluice.common.http.HttpLimits;
 import dev.sluice.common.http.HttpRoutes;
 import dev.sluice.common.http.HttpService;
+import dev.sluice.common.http.PegasusMetricsRoute;
 import dev.sluice.common.metrics.Metrics;
-import dev.sluice.common.rpc.Faces;
-import dev.sluice.common.rpc.Guard;
 import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
+import dev.sluice.common.rpc.PortServices;
+import dev.sluice.common.rpc.RpcAuthorizer;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.ServerIdentity;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
-import dev.sluice.common.security.Openness;
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.OpenAccessWarning;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.admin.NamedApp;
 import dev.sluice.meta.http.MetaRoutes;
@@ -115,7 +115,7 @@ public final class MetaServer implements AutoCloseable {
     public static LastMember readAlone(Config config) throws IOException {
         HostPort self = new HostPort(config.get(MetaOptions.HOST), config.get(MetaOptions.PORT));
         return LastMember.read(
-                raftOptions(config, self, servers(config, self), TlsPort.OFF, AccessRules.OFF), images(config));
+                raftOptions(config, self, servers(config, self), ServerTlsMode.OFF, AccessRules.OFF), images(config));
     }
 
     private static ImageStore images(Config config) {
@@ -125,7 +125,7 @@ public final class MetaServer implements AutoCloseable {
 
     /** Joins the group and starts serving clients and replica servers. Does not wait for a leader. */
     public void start() {
-        TlsPort tls = TlsPort.of(config);
+        ServerTlsMode tls = ServerTlsMode.of(config);
         AccessRules access = AccessRules.of(config, tls);
         long startedMs = loop.wallMs();
         RpcHandlers handlers = new RpcHandlers();
@@ -194,17 +194,18 @@ public final class MetaServer implements AutoCloseable {
         metrics.counter("failed_loads", "Loads that failed while this server led.", events::failedLoads);
         Settings settings = new Settings(config);
         StandardCommands.register(remote, settings, metrics, loop);
-        Denials denials = new Denials();
+        AccessDenialLog denials = new AccessDenialLog();
         metrics.counter("denied_calls", "Calls that were refused since the caller may not make them.", denials::count);
-        Guard guard = Guard.of(config, access, (header, request) -> NamedApp.envsOf(owner.state(), request), denials);
+        RpcAuthorizer guard =
+                RpcAuthorizer.of(config, access, (header, request) -> NamedApp.envsOf(owner.state(), request), denials);
         HttpRoutes routes = new HttpRoutes();
         CommonRoutes.register(
                 routes,
                 info,
                 settings,
                 metrics,
-                new EntityRoute(
-                        new EntityRoute.Server(() -> config.get(MetaOptions.CLUSTER_NAME), "meta", self),
+                new PegasusMetricsRoute(
+                        new PegasusMetricsRoute.Server(() -> config.get(MetaOptions.CLUSTER_NAME), "meta", self),
                         metrics,
                         loop));
         LocalCalls calls = new LocalCalls(handlers, self);
@@ -224,14 +225,14 @@ public final class MetaServer implements AutoCloseable {
                 handlers,
                 greeting,
                 RpcLimits.DEFAULT,
-                new Faces(
+                new PortServices(
                         new HttpService(routes, commandThread, HttpLimits.DEFAULT, access, denials),
                         metrics::ofTaskCode,
                         tls,
                         guard));
         repairing.start(others, entering::start, this::onFatal);
         watch.start();
-        Openness.warn(self, tls, access);
+        OpenAccessWarning.warn(self, tls, access);
         LOG.info("Meta server on {}, of {}, journal in {}", self, servers, config.get(MetaOptions.DATA_DIR));
     }
 
@@ -409,7 +410,7 @@ public final class MetaServer implements AutoCloseable {
     }
 
     private static RatisOptions raftOptions(
-            Config config, HostPort self, List<HostPort> servers, TlsPort tls, AccessRules access) {
+            Config config, HostPort self, List<HostPort> servers, ServerTlsMode tls, AccessRules access) {
         int offset = config.get(MetaOptions.RAFT_PORT_OFFSET);
         boolean anyPort = config.get(MetaOptions.PORT) == 0;
         List<RatisOptions.Member> members = servers.stream()

@@ -9,7 +9,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.RequestHeader;
@@ -217,7 +217,8 @@ class MetaServerTest {
             open.add(rpc);
             stream = rpc.openStream(server.address(), InternalRpcs.NODE_STREAM, this);
             stream.send(new NodeStreamUp()
-                    .setHello(new NodeHello(Formats.FIRST, cluster, Wire.address(self), incarnation, List.of())));
+                    .setHello(
+                            new NodeHello(FormatVersions.FIRST, cluster, Wire.address(self), incarnation, List.of())));
         }
 
         Map<String, String> envs() {

@@ -1,8 +1,8 @@
 package dev.sluice.replica;
 
-import dev.sluice.common.metrics.Entity;
-import dev.sluice.common.metrics.Entity.Figure;
-import dev.sluice.common.metrics.EntitySource;
+import dev.sluice.common.metrics.MetricEntity;
+import dev.sluice.common.metrics.MetricEntity.Figure;
+import dev.sluice.common.metrics.MetricEntitySource;
 import dev.sluice.common.metrics.ProcessMemory;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DiskStatus;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Per-replica and per-disk metrics, under the names that Pegasus' tools query. */
-final class ReplicaFigures implements EntitySource {
+final class ReplicaFigures implements MetricEntitySource {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFigures.class);
     private static final String APP = "replica*app.pegasus*";
     private static final String REPLICA = "replica*eon.replica*";
@@ -64,9 +64,9 @@ final class ReplicaFigures implements EntitySource {
     }
 
     @Override
-    public List<Entity> entities() {
-        List<Entity> all = new ArrayList<>();
-        all.add(new Entity(
+    public List<MetricEntity> entities() {
+        List<MetricEntity> all = new ArrayList<>();
+        all.add(new MetricEntity(
                 "server",
                 "server",
                 Map.of(),
@@ -78,7 +78,7 @@ final class ReplicaFigures implements EntitySource {
                         "What the block cache holds."))));
         for (DiskStatus disk : disks.statuses()) {
             String tag = disk.directory().tag();
-            all.add(new Entity(
+            all.add(new MetricEntity(
                     "disk",
                     "disk@" + tag,
                     Map.of("tag", tag, "data_dir", disk.directory().path().toString()),
@@ -97,7 +97,7 @@ final class ReplicaFigures implements EntitySource {
                                     "Free on the disk."))));
         }
         for (Replica replica : sorted()) {
-            all.add(new Entity(
+            all.add(new MetricEntity(
                     "replica",
                     "replica@" + replica.gpid(),
                     Map.of(

@@ -1,9 +1,9 @@
 package dev.sluice.replica;
 
 import dev.sluice.common.http.BadRequestException;
-import dev.sluice.common.http.HttpAnswer;
 import dev.sluice.common.http.HttpQuery;
 import dev.sluice.common.http.HttpRoutes;
+import dev.sluice.common.http.RouteResponse;
 import dev.sluice.replica.compaction.CompactionView.State;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
@@ -33,7 +33,7 @@ final class ReplicaRoutes {
                         ours::compaction);
     }
 
-    private HttpAnswer info(HttpQuery query) {
+    private RouteResponse info(HttpQuery query) {
         List<Replica> wanted = query.parameters().containsKey("app_id")
                 ? ofApp(query)
                 : replicas.all().stream()
@@ -51,10 +51,10 @@ final class ReplicaRoutes {
             fields.put("primary", view.primary() == null ? "" : String.valueOf(view.primary()));
             all.put(replica.gpid().toString(), fields);
         }
-        return HttpAnswer.json(all);
+        return RouteResponse.json(all);
     }
 
-    private HttpAnswer dataVersion(HttpQuery query) {
+    private RouteResponse dataVersion(HttpQuery query) {
         List<Replica> ofApp = ofApp(query);
         Map<String, Object> versions = new LinkedHashMap<>();
         for (Replica replica : ofApp) {
@@ -62,7 +62,7 @@ final class ReplicaRoutes {
                     Integer.toString(replica.gpid().partitionIndex()),
                     Map.of("data_version", valueVersion(replica.view())));
         }
-        return ofApp.isEmpty() ? notFound(query) : HttpAnswer.json(versions);
+        return ofApp.isEmpty() ? notFound(query) : RouteResponse.json(versions);
     }
 
     /** Values carry an expiry time and a time tag unless the app was created otherwise. */
@@ -71,7 +71,7 @@ final class ReplicaRoutes {
         return app == null || app.getEnvs() == null ? "1" : app.getEnvs().getOrDefault("value_version", "1");
     }
 
-    private HttpAnswer compaction(HttpQuery query) {
+    private RouteResponse compaction(HttpQuery query) {
         List<Replica> ofApp = ofApp(query);
         Map<String, String> status = new LinkedHashMap<>();
         for (State state : List.of(State.IDLE, State.RUNNING, State.QUEUING, State.FINISHED)) {
@@ -80,7 +80,7 @@ final class ReplicaRoutes {
                     .count();
             status.put(state.name().toLowerCase(Locale.ROOT), Long.toString(count));
         }
-        return ofApp.isEmpty() ? notFound(query) : HttpAnswer.json(Map.of("status", status));
+        return ofApp.isEmpty() ? notFound(query) : RouteResponse.json(Map.of("status", status));
     }
 
     private List<Replica> ofApp(HttpQuery query) {
@@ -96,7 +96,7 @@ final class ReplicaRoutes {
                 .toList();
     }
 
-    private static HttpAnswer notFound(HttpQuery query) {
-        return HttpAnswer.notFound("app_id=" + query.require("app_id") + " not found");
+    private static RouteResponse notFound(HttpQuery query) {
+        return RouteResponse.notFound("app_id=" + query.require("app_id") + " not found");
     }
 }

@@ -18,24 +18,24 @@ import dev.sluice.common.fault.FaultPoints;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.http.CommonRoutes;
-import dev.sluice.common.http.EntityRoute;
 import dev.sluice.common.http.HttpLimits;
 import dev.sluice.common.http.HttpRoutes;
 import dev.sluice.common.http.HttpService;
+import dev.sluice.common.http.PegasusMetricsRoute;
 import dev.sluice.common.metrics.Metrics;
-import dev.sluice.common.rpc.Faces;
-import dev.sluice.common.rpc.Guard;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
 import dev.sluice.common.rpc.NoAuthentication;
+import dev.sluice.common.rpc.PortServices;
+import dev.sluice.common.rpc.RpcAuthorizer;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.ServerIdentity;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
-import dev.sluice.common.security.Openness;
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.OpenAccessWarning;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
@@ -126,7 +126,7 @@ public final class ReplicaServer implements AutoCloseable {
     }
 
     private void open() throws IOException {
-        TlsPort tls = TlsPort.of(config);
+        ServerTlsMode tls = ServerTlsMode.of(config);
         AccessRules access = AccessRules.of(config, tls);
         List<DataDirectory> wanted = DataDirectory.parse(config.get(ReplicaOptions.DATA_DIRS));
         LOG.info("Replica server {} starts, data in {}", address, wanted);
@@ -219,19 +219,20 @@ public final class ReplicaServer implements AutoCloseable {
                 info,
                 settings,
                 metrics,
-                new EntityRoute(new EntityRoute.Server(identity::clusterId, "replica", address), metrics, clock));
+                new PegasusMetricsRoute(
+                        new PegasusMetricsRoute.Server(identity::clusterId, "replica", address), metrics, clock));
         ReplicaRoutes.register(routes, wired.replicas());
-        Denials denials = new Denials();
+        AccessDenialLog denials = new AccessDenialLog();
         metrics.counter("denied_calls", "Calls that were refused since the caller may not make them.", denials::count);
-        Guard guard = Guard.of(
+        RpcAuthorizer guard = RpcAuthorizer.of(
                 config, access, (header, request) -> envsOf(wired.replicas().find(header.gpid())), denials);
-        Faces faces = new Faces(
+        PortServices faces = new PortServices(
                 new HttpService(routes, commandThreads, HttpLimits.DEFAULT, access, denials),
                 metrics::ofTaskCode,
                 tls,
                 guard);
         closing(NettyRpcServer.start(io, address.host(), address.port(), handlers, greeting, RpcLimits.DEFAULT, faces));
-        Openness.warn(address, tls, access);
+        OpenAccessWarning.warn(address, tls, access);
         stream = closing(wired.stream());
         wired.stream().start();
         LOG.info(

@@ -10,7 +10,7 @@ import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
@@ -64,8 +64,8 @@ final class BackupImport {
                     }
                 });
         line.clear();
-        return set.text() + ": " + Count.of(result.rows(), "row") + " of table '" + backup.appName() + "' in "
-                + Count.of(count, "partition") + ", " + Figures.bytes(result.bytes());
+        return set.text() + ": " + CountFormat.of(result.rows(), "row") + " of table '" + backup.appName() + "' in "
+                + CountFormat.of(count, "partition") + ", " + Figures.bytes(result.bytes());
     }
 
     /** Reads the whole backup, checks its files against its metadata, and returns the row count. */
@@ -79,7 +79,7 @@ final class BackupImport {
                 long elapsedMs = found % 1_000 == 0 ? clock.nowMs() - startMs : 0;
                 if (elapsedMs > 0 && line.isDue(elapsedMs)) {
                     stop.throwIfStopped();
-                    line.show(Count.of(found, "row"), elapsedMs);
+                    line.show(CountFormat.of(found, "row"), elapsedMs);
                 }
             }
         }

@@ -1,7 +1,7 @@
 package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BuildProgress;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import java.util.Locale;
 
@@ -35,8 +35,8 @@ final class BuildText {
                 "#".repeat(filled),
                 "-".repeat(BAR_CHARACTERS - filled),
                 (int) (fraction * 100),
-                Count.of(rows(progress), "row"),
-                Count.of(rate(progress, elapsedMs), "row"),
+                CountFormat.of(rows(progress), "row"),
+                CountFormat.of(rate(progress, elapsedMs), "row"),
                 Figures.bytes(progress.sstBytesWritten()),
                 eta(fraction, elapsedMs));
     }

@@ -11,7 +11,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.PrintWriter;
@@ -200,16 +200,16 @@ final class FilesetBuildCommand implements Callable<Integer> {
                 Locale.ROOT,
                 "%s: %s in %s, %s, %.1f s (%s/s)%n",
                 set.text(),
-                Count.of(result.rows(), "row"),
-                Count.of(result.files(), "file"),
+                CountFormat.of(result.rows(), "row"),
+                CountFormat.of(result.files(), "file"),
                 Figures.bytes(result.bytes()),
                 elapsedMs / 1000.0,
-                Count.of(result.rows() * 1000 / elapsedMs, "row"));
+                CountFormat.of(result.rows() * 1000 / elapsedMs, "row"));
         if (result.duplicates() > 0) {
-            out.println(Count.of(result.duplicates(), "row") + " left out because a later one has the same key");
+            out.println(CountFormat.of(result.duplicates(), "row") + " left out because a later one has the same key");
         }
         if (result.badRows() > 0) {
-            out.println(Count.of(result.badRows(), "bad row") + " left out"
+            out.println(CountFormat.of(result.badRows(), "bad row") + " left out"
                     + (badRowsFile == null ? "" : " and written to " + badRowsFile)
                     + (result.badRows() == 1 ? ":" : ", the first of them:"));
             print(out, result.firstBadRows());

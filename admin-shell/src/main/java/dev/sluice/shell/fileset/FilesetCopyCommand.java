@@ -6,7 +6,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
@@ -75,7 +75,7 @@ final class FilesetCopyCommand implements Callable<Integer> {
                 Locale.ROOT,
                 "%s: %s, %s, %.1f s%n",
                 copy.text(),
-                Count.of(
+                CountFormat.of(
                         manifests.stream()
                                 .mapToInt(manifest -> manifest.files().size())
                                 .sum(),

@@ -15,7 +15,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
@@ -160,9 +160,9 @@ final class FilesetReshardCommand implements Callable<Integer> {
                     Locale.ROOT,
                     "%s: %s in %s and %s, %s, %.1f s%n",
                     target.text(),
-                    Count.of(result.rows(), "row"),
-                    Count.of(partitions, "partition"),
-                    Count.of(result.files(), "file"),
+                    CountFormat.of(result.rows(), "row"),
+                    CountFormat.of(partitions, "partition"),
+                    CountFormat.of(result.files(), "file"),
                     Figures.bytes(result.bytes()),
                     (new SystemClock().nowMs() - startMs) / 1000.0);
             out.flush();
@@ -193,8 +193,8 @@ final class FilesetReshardCommand implements Callable<Integer> {
                         String.format(
                                 Locale.ROOT,
                                 "%s, %s/s, %s written, ETA %s",
-                                Count.of(rows, "row"),
-                                Count.of(rows * 1000 / Math.max(1, elapsedMs), "row"),
+                                CountFormat.of(rows, "row"),
+                                CountFormat.of(rows * 1000 / Math.max(1, elapsedMs), "row"),
                                 Figures.bytes(progress.sstBytesWritten()),
                                 eta),
                         elapsedMs);

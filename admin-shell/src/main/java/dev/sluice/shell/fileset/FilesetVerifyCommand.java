@@ -19,7 +19,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.Figures;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
@@ -99,7 +99,8 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                             .verify(temporary == null ? OpenSet.temporaryDirectory() : temporary);
                     PrintWriter out = spec.commandLine().getOut();
                     out.println(opened.text() + ": a backup of Pegasus, "
-                            + Count.of(backup.partitions().size(), "partition") + ", " + Count.of(rows, "row") + ", "
+                            + CountFormat.of(backup.partitions().size(), "partition") + ", "
+                            + CountFormat.of(rows, "row") + ", "
                             + Figures.bytes(backup.bytes()) + ", all right");
                     out.flush();
                     return 0;
@@ -164,10 +165,10 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                     Locale.ROOT,
                     "%s: %s, %s, %s, %s%n",
                     opened.text(),
-                    Count.of(info.partitionCount(), "partition"),
-                    Count.of(rows.get(), "row"),
+                    CountFormat.of(info.partitionCount(), "partition"),
+                    CountFormat.of(rows.get(), "row"),
                     Figures.bytes(bytes.get()),
-                    faults.get() == 0 ? "all right" : Count.of(faults.get(), "fault"));
+                    faults.get() == 0 ? "all right" : CountFormat.of(faults.get(), "fault"));
             out.flush();
             return faults.get() == 0 ? 0 : 1;
         }
@@ -265,7 +266,8 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                 long expected = file.facts().map(SstFacts::rows).orElse(found);
                 if (found != expected) {
                     throw SourceException.damaged(
-                            file.name().value(), "has " + Count.of(found, "row") + ", its manifest says " + expected);
+                            file.name().value(),
+                            "has " + CountFormat.of(found, "row") + ", its manifest says " + expected);
                 }
                 bytes.addAndGet(file.size());
                 return true;
@@ -319,10 +321,10 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                                 Locale.ROOT,
                                 "%d of %s, %s, %s, %s, ETA %s",
                                 partitions,
-                                Count.of(info.partitionCount(), "partition"),
-                                Count.of(rows.get(), "row"),
+                                CountFormat.of(info.partitionCount(), "partition"),
+                                CountFormat.of(rows.get(), "row"),
                                 Figures.bytes(bytes.get()),
-                                Count.of(faults.get(), "fault"),
+                                CountFormat.of(faults.get(), "fault"),
                                 Figures.duration(leftSeconds)),
                         elapsedMs);
             }

@@ -9,7 +9,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
@@ -59,7 +59,7 @@ final class Cluster implements AutoCloseable {
 
     /** Waits until the cluster uses the newest format version, which checkpoints and epochs require. */
     void awaitNewestFormat(StopSignal stop) throws StoppedException {
-        String newest = Integer.toString(Formats.NEWEST);
+        String newest = Integer.toString(FormatVersions.NEWEST);
         while (!newest.equals(admin().clusterInfo().get("format"))) {
             stop.sleep(FORMAT_POLL_MS);
         }

@@ -3,16 +3,16 @@ package dev.sluice.benchmarks.tls;
 import dev.sluice.benchmarks.measure.CpuTime;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Faces;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
+import dev.sluice.common.rpc.PortServices;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import dev.sluice.common.security.TlsSettings;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.wire.WireString;
@@ -133,8 +133,8 @@ public final class TlsBenchmark implements Callable<Integer> {
                         AdminRpcs.REMOTE_COMMAND,
                         RpcHandlers.Access.CLIENTS,
                         (caller, header, command, responder) -> responder.reply(WireString.of(command.getCmd())));
-        TlsPort port = new TlsPort(tls, false, false, false);
-        Faces faces = new Faces(null, code -> RpcMeter.NONE, port, null);
+        ServerTlsMode port = new ServerTlsMode(tls, false, false, false);
+        PortServices faces = new PortServices(null, code -> RpcMeter.NONE, port, null);
         return NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT, faces);
     }
 

@@ -1,6 +1,6 @@
 package dev.sluice.common.command;
 
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -54,7 +54,7 @@ public record ServerInfo(String version, String gitSha, String buildType, String
         TreeMap<String, String> fields = new TreeMap<>();
         fields.put("build_type", buildType);
         fields.put("git_SHA", gitSha);
-        fields.put(NEWEST_FORMAT, String.valueOf(Formats.NEWEST));
+        fields.put(NEWEST_FORMAT, String.valueOf(FormatVersions.NEWEST));
         fields.put("start_time", startTime);
         fields.put("version", version);
         return JsonText.compact(fields);

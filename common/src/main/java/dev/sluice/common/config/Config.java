@@ -135,7 +135,7 @@ public final class Config {
     private Optional<String> put(IniFile.Entry line, @Nullable Path file) {
         Optional<Option<?>> declared = schema.find(line.section(), line.name());
         if (declared.isEmpty()) {
-            return Optional.of(Unknown.option(schema, line.section(), line.name()));
+            return Optional.of(UnknownOptionMessage.option(schema, line.section(), line.name()));
         }
         Option<?> option = actual(declared.get(), line.section());
         if (values.containsKey(option.toString())) {

@@ -6,7 +6,7 @@ import dev.sluice.common.config.Settings.Change;
 import dev.sluice.common.config.Settings.Setting;
 import dev.sluice.common.config.ValueType;
 import dev.sluice.common.metrics.Metrics;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -21,17 +21,17 @@ public final class CommonRoutes {
     }
 
     public static void register(
-            HttpRoutes routes, ServerInfo info, Settings settings, Metrics metrics, EntityRoute entities) {
+            HttpRoutes routes, ServerInfo info, Settings settings, Metrics metrics, PegasusMetricsRoute entities) {
         CommonRoutes common = new CommonRoutes(settings);
         Map<String, String> version = new LinkedHashMap<>();
         version.put("Version", info.version());
         version.put("GitCommit", info.gitSha());
-        version.put("NewestFormat", String.valueOf(Formats.NEWEST));
-        routes.get("/version", "version and commit of this build", query -> HttpAnswer.json(version))
+        version.put("NewestFormat", String.valueOf(FormatVersions.NEWEST));
+        routes.get("/version", "version and commit of this build", query -> RouteResponse.json(version))
                 .get(
                         "/recentStartTime",
                         "when this server started",
-                        query -> HttpAnswer.json(Map.of("RecentStartTime", info.startTime())))
+                        query -> RouteResponse.json(Map.of("RecentStartTime", info.startTime())))
                 .get("/config", "name=<option>: one option", common::config)
                 .get("/configs", "all options", common::configs)
                 .change("/updateConfig", "<option>=<value>: change an option that can be changed", common::update)
@@ -40,25 +40,25 @@ public final class CommonRoutes {
                         "all meters, in the text format of Prometheus; [with_metric_fields][types][ids][attributes][metrics]=<name>,… or [detail]=true|false: in the JSON of Pegasus",
                         query -> entities.isMeant(query)
                                 ? entities.answer(query)
-                                : HttpAnswer.of(Metrics.CONTENT_TYPE, metrics.scrape()));
+                                : RouteResponse.of(Metrics.CONTENT_TYPE, metrics.scrape()));
     }
 
-    private HttpAnswer config(HttpQuery query) {
+    private RouteResponse config(HttpQuery query) {
         String name = query.require("name");
         return settings.find(name)
-                .map(setting -> HttpAnswer.json(describe(setting)))
-                .orElseGet(() -> HttpAnswer.text("ERR_OBJECT_NOT_FOUND: '" + name + "' is not found"));
+                .map(setting -> RouteResponse.json(describe(setting)))
+                .orElseGet(() -> RouteResponse.text("ERR_OBJECT_NOT_FOUND: '" + name + "' is not found"));
     }
 
-    private HttpAnswer configs(HttpQuery query) {
+    private RouteResponse configs(HttpQuery query) {
         Map<String, Object> all = new LinkedHashMap<>();
         settings.all().forEach(setting -> all.put(setting.name(), describe(setting)));
-        return HttpAnswer.json(all);
+        return RouteResponse.json(all);
     }
 
-    private HttpAnswer update(HttpQuery query) {
+    private RouteResponse update(HttpQuery query) {
         if (query.parameters().size() != 1) {
-            return HttpAnswer.badRequest("expected exactly one <option>=<value>, found "
+            return RouteResponse.badRequest("expected exactly one <option>=<value>, found "
                     + query.parameters().size());
         }
         Map.Entry<String, String> wanted =
@@ -72,7 +72,7 @@ public final class CommonRoutes {
             case UNREADABLE -> "ERR_INVALID_PARAMETERS: " + wanted.getValue() + " is invalid: " + change.reason();
             case OUT_OF_RANGE -> "ERR_INVALID_PARAMETERS: value validation failed: " + change.reason();
         };
-        return HttpAnswer.json(Map.of("update_status", status));
+        return RouteResponse.json(Map.of("update_status", status));
     }
 
     private static Map<String, String> describe(Setting setting) {

@@ -61,8 +61,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
      * @param keep whether to keep the connection alive after the response
      */
     private record Asked(
-            @Nullable HttpQuery query, @Nullable HttpAnswer refusal, boolean keep) {
-        static Asked refused(HttpAnswer refusal, boolean keep) {
+            @Nullable HttpQuery query, @Nullable RouteResponse refusal, boolean keep) {
+        static Asked refused(RouteResponse refusal, boolean keep) {
             return new Asked(null, refusal, keep);
         }
     }
@@ -120,21 +120,21 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private Asked read(FullHttpRequest request) {
         boolean keep = HttpUtil.isKeepAlive(request);
         if (tooMany) {
-            return Asked.refused(HttpAnswer.failure(503, "too many connections"), false);
+            return Asked.refused(RouteResponse.failure(503, "too many connections"), false);
         }
         if (request.decoderResult().isFailure()) {
             String reason = request.decoderResult().cause().getMessage();
-            return Asked.refused(HttpAnswer.badRequest("failed to parse request: " + reason), false);
+            return Asked.refused(RouteResponse.badRequest("failed to parse request: " + reason), false);
         }
         boolean post = request.method().equals(HttpMethod.POST);
         if (!post && !request.method().equals(HttpMethod.GET)) {
-            return Asked.refused(HttpAnswer.badRequest("failed to parse request: expected GET or POST"), false);
+            return Asked.refused(RouteResponse.badRequest("failed to parse request: expected GET or POST"), false);
         }
         try {
             String body = request.content().toString(StandardCharsets.UTF_8);
             return new Asked(HttpQuery.parse(post, request.uri(), body, headers(request)), null, keep);
         } catch (BadRequestException e) {
-            return Asked.refused(HttpAnswer.badRequest(String.valueOf(e.getMessage())), keep);
+            return Asked.refused(RouteResponse.badRequest(String.valueOf(e.getMessage())), keep);
         }
     }
 
@@ -163,23 +163,23 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         if (!admits.test(ctx.channel(), query)) {
-            write(ctx, HttpAnswer.failure(403, "ERR_ACL_DENY: you may not ask for " + query.path()), next.keep());
+            write(ctx, RouteResponse.failure(403, "ERR_ACL_DENY: you may not ask for " + query.path()), next.keep());
             return;
         }
         try {
             executor.execute(() -> routes.answer(query)
                     .thenAccept(answer -> ctx.executor().execute(() -> write(ctx, answer, next.keep()))));
         } catch (RejectedExecutionException e) {
-            write(ctx, HttpAnswer.failure(503, "too many requests wait"), next.keep());
+            write(ctx, RouteResponse.failure(503, "too many requests wait"), next.keep());
         }
     }
 
-    private void write(ChannelHandlerContext ctx, HttpAnswer answer, boolean keep) {
+    private void write(ChannelHandlerContext ctx, RouteResponse answer, boolean keep) {
         int bytes = ByteBufUtil.utf8Bytes(answer.body());
         if (answers.tryReserve(bytes, 0)) {
             send(ctx, answer, bytes, keep).addListener(written -> answers.release(bytes));
         } else {
-            HttpAnswer refusal = HttpAnswer.failure(
+            RouteResponse refusal = RouteResponse.failure(
                     503,
                     "an answer of " + bytes + " bytes would exceed the limit of " + answers.limit()
                             + " bytes for all HTTP answers in progress; retry later, or give the server a larger heap");
@@ -187,7 +187,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    private ChannelFuture send(ChannelHandlerContext ctx, HttpAnswer answer, int bytes, boolean keep) {
+    private ChannelFuture send(ChannelHandlerContext ctx, RouteResponse answer, int bytes, boolean keep) {
         ByteBuf body = ctx.alloc().ioBuffer(bytes);
         ByteBufUtil.reserveAndWriteUtf8(body, answer.body(), bytes);
         FullHttpResponse response =

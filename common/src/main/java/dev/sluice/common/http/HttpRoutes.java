@@ -25,13 +25,13 @@ public final class HttpRoutes {
      */
     @FunctionalInterface
     public interface Handler {
-        CompletionStage<HttpAnswer> answer(HttpQuery query);
+        CompletionStage<RouteResponse> answer(HttpQuery query);
     }
 
     /** Handles a request synchronously. */
     @FunctionalInterface
     public interface DirectHandler {
-        HttpAnswer answer(HttpQuery query);
+        RouteResponse answer(HttpQuery query);
     }
 
     /**
@@ -42,7 +42,10 @@ public final class HttpRoutes {
     private record Route(boolean post, Right right, String help, Handler handler) {}
 
     public HttpRoutes() {
-        get("/", "what there is", query -> isBrowser(query) ? HttpAnswer.redirect(page) : HttpAnswer.json(help()));
+        get(
+                "/",
+                "what there is",
+                query -> isBrowser(query) ? RouteResponse.redirect(page) : RouteResponse.json(help()));
     }
 
     /**
@@ -96,20 +99,20 @@ public final class HttpRoutes {
     }
 
     /** Dispatches a query. Failures become error responses, so the stage always completes normally. */
-    CompletionStage<HttpAnswer> answer(HttpQuery query) {
+    CompletionStage<RouteResponse> answer(HttpQuery query) {
         Route route = routes.get(query.path());
         if (route == null) {
             return CompletableFuture.completedFuture(
-                    HttpAnswer.notFound("service not found for \"" + query.path() + "\""));
+                    RouteResponse.notFound("service not found for \"" + query.path() + "\""));
         }
         if (route.post != query.post()) {
             return CompletableFuture.completedFuture(
-                    HttpAnswer.badRequest(query.path() + " is asked by " + (route.post ? "POST" : "GET") + " only"));
+                    RouteResponse.badRequest(query.path() + " is asked by " + (route.post ? "POST" : "GET") + " only"));
         }
         if (route.right != Right.OBSERVE && query.mayBeOfForeignPage(pageNames.get())) {
-            return CompletableFuture.completedFuture(HttpAnswer.ofForeignPage());
+            return CompletableFuture.completedFuture(RouteResponse.ofForeignPage());
         }
-        CompletionStage<HttpAnswer> answer;
+        CompletionStage<RouteResponse> answer;
         try {
             answer = route.handler.answer(query);
         } catch (RuntimeException e) {
@@ -118,14 +121,14 @@ public final class HttpRoutes {
         return answer.exceptionally(failure -> failed(query, failure));
     }
 
-    private static HttpAnswer failed(HttpQuery query, Throwable failure) {
+    private static RouteResponse failed(HttpQuery query, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof BadRequestException) {
-            return HttpAnswer.badRequest(String.valueOf(cause.getMessage()));
+            return RouteResponse.badRequest(String.valueOf(cause.getMessage()));
         }
         LOG.error("HTTP {} failed", query.target(), cause);
-        return HttpAnswer.failure(500, "the server failed: " + cause);
+        return RouteResponse.failure(500, "the server failed: " + cause);
     }
 
     private Map<String, String> help() {

@@ -1,8 +1,8 @@
 package dev.sluice.common.http;
 
 import dev.sluice.common.memory.MemoryBudget;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
 import dev.sluice.common.security.PeerName;
 import dev.sluice.common.security.Right;
 import io.netty.channel.Channel;
@@ -23,17 +23,18 @@ public final class HttpService implements Consumer<ChannelPipeline> {
     private final Executor executor;
     private final HttpLimits limits;
     private final AccessRules rules;
-    private final Denials denials;
+    private final AccessDenialLog denials;
     private final MemoryBudget answers;
     private final AtomicInteger connections = new AtomicInteger();
 
     /** @param executor runs the route handlers; if it rejects a task, the client gets a 503 */
     public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits) {
-        this(routes, executor, limits, AccessRules.OFF, new Denials());
+        this(routes, executor, limits, AccessRules.OFF, new AccessDenialLog());
     }
 
     /** Creates a service that enforces the given access rules. */
-    public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits, AccessRules rules, Denials denials) {
+    public HttpService(
+            HttpRoutes routes, Executor executor, HttpLimits limits, AccessRules rules, AccessDenialLog denials) {
         this(routes, executor, limits, rules, denials, MemoryBudget.ofHeap(8));
     }
 
@@ -43,7 +44,7 @@ public final class HttpService implements Consumer<ChannelPipeline> {
             Executor executor,
             HttpLimits limits,
             AccessRules rules,
-            Denials denials,
+            AccessDenialLog denials,
             MemoryBudget answers) {
         this.answers = answers;
         this.rules = rules;

@@ -55,7 +55,7 @@ public final class Metrics implements AutoCloseable {
     /** Keeps counter suppliers reachable, because the registry references them only weakly. */
     private final Queue<DoubleSupplier> retained = new ConcurrentLinkedQueue<>();
 
-    private final Queue<EntitySource> sources = new ConcurrentLinkedQueue<>();
+    private final Queue<MetricEntitySource> sources = new ConcurrentLinkedQueue<>();
 
     private final Queue<Runnable> refreshes = new ConcurrentLinkedQueue<>();
 
@@ -161,20 +161,20 @@ public final class Metrics implements AutoCloseable {
     }
 
     /** Adds a source of per-replica and per-disk metrics. */
-    public void describeWith(EntitySource source) {
+    public void describeWith(MetricEntitySource source) {
         sources.add(source);
     }
 
     /** Returns the server entity, which has the unlabelled metrics, followed by the entities of all sources. */
-    public List<Entity> entities() {
-        List<Entity.Figure> ofServer = new ArrayList<>();
-        ofServer.add(new Entity.Figure(
+    public List<MetricEntity> entities() {
+        List<MetricEntity.Figure> ofServer = new ArrayList<>();
+        ofServer.add(new MetricEntity.Figure(
                 "resident_mem_usage_mb", ProcessMemory.residentMb(), false, "mega_bytes", "Memory of the process."));
         for (Meter meter : registry.getMeters()) {
             String name = meter.getId().getName();
             if (meter.getId().getTags().isEmpty() && !name.contains(".")) {
                 for (Measurement measurement : meter.measure()) {
-                    ofServer.add(new Entity.Figure(
+                    ofServer.add(new MetricEntity.Figure(
                             name + suffix(measurement.getStatistic()),
                             measurement.getValue(),
                             measurement.getStatistic() == Statistic.COUNT,
@@ -183,11 +183,11 @@ public final class Metrics implements AutoCloseable {
                 }
             }
         }
-        List<Entity> parts =
+        List<MetricEntity> parts =
                 sources.stream().flatMap(source -> source.entities().stream()).toList();
         parts.stream().filter(part -> part.type().equals(SERVER)).forEach(part -> ofServer.addAll(part.figures()));
-        List<Entity> all = new ArrayList<>();
-        all.add(new Entity(SERVER, SERVER, Map.of(), ofServer));
+        List<MetricEntity> all = new ArrayList<>();
+        all.add(new MetricEntity(SERVER, SERVER, Map.of(), ofServer));
         parts.stream().filter(part -> !part.type().equals(SERVER)).forEach(all::add);
         return all;
     }

@@ -44,7 +44,7 @@ final class CallConnection implements ClientConnection.User {
     CallConnection(
             NettyRpcClient client,
             NettyRpcClient.Key key,
-            @Nullable HelloDesk helloDesk,
+            @Nullable HelloHandshake helloDesk,
             RpcLimits limits,
             @Nullable Tls tls,
             RpcIo io) {

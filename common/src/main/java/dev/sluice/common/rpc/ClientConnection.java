@@ -34,7 +34,7 @@ final class ClientConnection extends ByteToMessageDecoder {
     private static final int FLUSH_AFTER_REQUESTS = 256;
 
     private final HostPort target;
-    private final @Nullable HelloDesk helloDesk;
+    private final @Nullable HelloHandshake helloDesk;
     private final RpcLimits limits;
     private final @Nullable Tls tls;
     private final User user;
@@ -63,7 +63,8 @@ final class ClientConnection extends ByteToMessageDecoder {
      * @param helloDesk provides the initial hello; null to skip it
      * @param tls null for a plaintext connection
      */
-    ClientConnection(HostPort target, @Nullable HelloDesk helloDesk, RpcLimits limits, @Nullable Tls tls, User user) {
+    ClientConnection(
+            HostPort target, @Nullable HelloHandshake helloDesk, RpcLimits limits, @Nullable Tls tls, User user) {
         this.target = target;
         this.helloDesk = helloDesk;
         this.limits = limits;
@@ -76,7 +77,7 @@ final class ClientConnection extends ByteToMessageDecoder {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
                 .channel(io.socketType())
-                .resolver(HostNames.OF_THE_SYSTEM)
+                .resolver(HostNameResolver.OF_THE_SYSTEM)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limits.connectTimeoutMs())

@@ -45,7 +45,7 @@ final class ClientStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> implement
         return stream;
     }
 
-    void connect(RpcIo io, @Nullable HelloDesk helloDesk) {
+    void connect(RpcIo io, @Nullable HelloHandshake helloDesk) {
         EventLoop loop = io.group().next();
         ClientConnection connection = new ClientConnection(target, helloDesk, limits, tls, this);
         loop.execute(() -> connection.connect(io, loop));

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NettyRpcClient implements RpcClient {
     private final RpcIo io;
-    private final @Nullable HelloDesk helloDesk;
+    private final @Nullable HelloHandshake helloDesk;
     private final RpcLimits limits;
     private final @Nullable Tls tls;
     private final Map<Key, CallConnection> connections = new ConcurrentHashMap<>();
@@ -49,7 +49,7 @@ public final class NettyRpcClient implements RpcClient {
      */
     public NettyRpcClient(RpcIo io, @Nullable Supplier<ServerIdentity> identity, RpcLimits limits, @Nullable Tls tls) {
         this.io = io;
-        this.helloDesk = identity == null ? null : new HelloDesk(identity);
+        this.helloDesk = identity == null ? null : new HelloHandshake(identity);
         this.limits = limits;
         this.tls = tls;
     }

@@ -1,8 +1,8 @@
 package dev.sluice.common.rpc;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -40,12 +40,12 @@ public final class NettyRpcServer implements AutoCloseable {
 
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final HandlerTable handlers;
-    private final @Nullable HelloDesk helloDesk;
+    private final @Nullable HelloHandshake helloDesk;
     private final RpcLimits limits;
     private final @Nullable Consumer<ChannelPipeline> http;
-    private final TlsPort tlsPort;
-    private final @Nullable Guard guard;
-    private final @Nullable Strangers strangers;
+    private final ServerTlsMode tlsPort;
+    private final @Nullable RpcAuthorizer guard;
+    private final @Nullable UnauthenticatedConnectionLimit strangers;
     private final RpcMemory memory;
     private final Channel listening;
     private final Future<?> stallChecks;
@@ -63,7 +63,7 @@ public final class NettyRpcServer implements AutoCloseable {
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits) {
-        return start(io, bindHost, port, handlers, identity, limits, Faces.RPC_ONLY);
+        return start(io, bindHost, port, handlers, identity, limits, PortServices.RPC_ONLY);
     }
 
     /** Starts a server that also has the given HTTP service, metrics, TLS mode and authorization. */
@@ -74,7 +74,7 @@ public final class NettyRpcServer implements AutoCloseable {
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
-            Faces faces) {
+            PortServices faces) {
         return new NettyRpcServer(io, bindHost, port, handlers, identity, limits, faces, RpcMemory.ofHeap());
     }
 
@@ -85,15 +85,17 @@ public final class NettyRpcServer implements AutoCloseable {
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
-            Faces faces,
+            PortServices faces,
             RpcMemory memory) {
         this.memory = memory;
-        this.helloDesk = identity == null ? null : new HelloDesk(identity);
+        this.helloDesk = identity == null ? null : new HelloHandshake(identity);
         this.handlers = new HandlerTable(withHello(handlers, helloDesk != null), faces.meters());
         this.http = faces.http();
         this.tlsPort = faces.tls();
         this.guard = faces.guard();
-        this.strangers = guard == null ? null : new Strangers(guard.rules().strangersMax());
+        this.strangers = guard == null
+                ? null
+                : new UnauthenticatedConnectionLimit(guard.rules().strangersMax());
         this.limits = limits;
         ChannelFuture bound = new ServerBootstrap()
                 .group(io.group())
@@ -119,12 +121,16 @@ public final class NettyRpcServer implements AutoCloseable {
         stallChecks = listening
                 .eventLoop()
                 .scheduleWithFixedDelay(
-                        this::checkForStalls, StallWatch.CHECK_MS, StallWatch.CHECK_MS, TimeUnit.MILLISECONDS);
+                        this::checkForStalls,
+                        ConnectionStallDetector.CHECK_MS,
+                        ConnectionStallDetector.CHECK_MS,
+                        TimeUnit.MILLISECONDS);
     }
 
     private void checkForStalls() {
         if (memory.pollShortage()) {
-            connections.forEach(connection -> connection.pipeline().fireUserEventTriggered(StallWatch.CHECK));
+            connections.forEach(
+                    connection -> connection.pipeline().fireUserEventTriggered(ConnectionStallDetector.CHECK));
         }
     }
 

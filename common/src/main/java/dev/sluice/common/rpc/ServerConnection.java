@@ -32,13 +32,13 @@ final class ServerConnection extends ByteToMessageDecoder {
     private static final int ELEMENT_BYTES = 128;
 
     private final HandlerTable handlers;
-    private final @Nullable HelloDesk helloDesk;
-    private final @Nullable Visitor visitor;
+    private final @Nullable HelloHandshake helloDesk;
+    private final @Nullable ConnectionAuthenticator visitor;
     private final RpcLimits limits;
     private final RpcMemory memory;
     private final ReplyMemory repliesToClient;
     private final ReplyMemory repliesToServer;
-    private final StallWatch stallWatch = new StallWatch();
+    private final ConnectionStallDetector stallWatch = new ConnectionStallDetector();
     private @Nullable ChannelHandlerContext context;
     private @Nullable RequestIntake intake;
     private long reads;
@@ -51,13 +51,13 @@ final class ServerConnection extends ByteToMessageDecoder {
     /** @param guard authorizes requests; null allows all */
     ServerConnection(
             HandlerTable handlers,
-            @Nullable HelloDesk helloDesk,
-            @Nullable Guard guard,
+            @Nullable HelloHandshake helloDesk,
+            @Nullable RpcAuthorizer guard,
             RpcLimits limits,
             RpcMemory memory) {
         this.handlers = handlers;
         this.helloDesk = helloDesk;
-        this.visitor = guard == null ? null : new Visitor(guard);
+        this.visitor = guard == null ? null : new ConnectionAuthenticator(guard);
         this.limits = limits;
         this.memory = memory;
         this.repliesToClient = new ReplyMemory(memory.ofClients().replies(), limits, this::resume);
@@ -315,7 +315,7 @@ final class ServerConnection extends ByteToMessageDecoder {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
-        if (!StallWatch.CHECK.equals(event)) {
+        if (!ConnectionStallDetector.CHECK.equals(event)) {
             super.userEventTriggered(ctx, event);
             return;
         }
@@ -324,7 +324,7 @@ final class ServerConnection extends ByteToMessageDecoder {
             LOG.warn(
                     "{}: connection closed to free memory: it has not completed its request or read its replies for {} s",
                     ctx.channel().remoteAddress(),
-                    StallWatch.CHECKS_MAX * StallWatch.CHECK_MS / 1000);
+                    ConnectionStallDetector.CHECKS_MAX * ConnectionStallDetector.CHECK_MS / 1000);
             closing = true;
             ctx.close();
         }

@@ -13,6 +13,6 @@ import dev.sluice.common.HostPort;
 public record ServerIdentity(String clusterId, HostPort address, long incarnation, int format) {
     /** Creates the identity of a server that writes the first format version. */
     public ServerIdentity(String clusterId, HostPort address, long incarnation) {
-        this(clusterId, address, incarnation, Formats.FIRST);
+        this(clusterId, address, incarnation, FormatVersions.FIRST);
     }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.common.rpc;
 
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -21,11 +21,11 @@ final class TlsSniffer extends ByteToMessageDecoder {
     private static final byte HANDSHAKE = 22;
 
     private final Tls tls;
-    private final TlsPort port;
+    private final ServerTlsMode port;
     private final int handshakeMsMax;
     private @Nullable Future<?> silence;
 
-    TlsSniffer(Tls tls, TlsPort port, int handshakeMsMax) {
+    TlsSniffer(Tls tls, ServerTlsMode port, int handshakeMsMax) {
         this.tls = tls;
         this.port = port;
         this.handshakeMsMax = handshakeMsMax;

@@ -35,7 +35,7 @@ public record AccessRules(
     static final String EVERYBODY = "*";
 
     /** Reads the rules from the {@link SecurityOptions}. */
-    public static AccessRules of(Config config, TlsPort tls) {
+    public static AccessRules of(Config config, ServerTlsMode tls) {
         if (!config.get(SecurityOptions.ACCESS_CONTROL)) {
             for (Option<Boolean> needsIt : List.of(SecurityOptions.NAME_REQUIRED, SecurityOptions.KERBEROS)) {
                 if (config.get(needsIt)) {

@@ -14,7 +14,7 @@ import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 import dev.sluice.common.config.Settings;
 import dev.sluice.common.metrics.Metrics;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.time.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,8 +60,8 @@ class CommonRoutesTest {
                 new ServerInfo("1.2", "abc", "release", "2026-01-02 03:04:05"),
                 settings,
                 metrics,
-                new EntityRoute(
-                        new EntityRoute.Server(() -> "c", "replica", new HostPort("h", 7)),
+                new PegasusMetricsRoute(
+                        new PegasusMetricsRoute.Server(() -> "c", "replica", new HostPort("h", 7)),
                         metrics,
                         new VirtualTime()));
         StandardCommands.register(commands, settings, metrics, new VirtualTime());
@@ -75,7 +75,8 @@ class CommonRoutesTest {
     @Test
     void versionAndStartAreTold() {
         assertThat(get("/version").body())
-                .isEqualTo("{\"Version\":\"1.2\",\"GitCommit\":\"abc\",\"NewestFormat\":\"" + Formats.NEWEST + "\"}\n");
+                .isEqualTo("{\"Version\":\"1.2\",\"GitCommit\":\"abc\",\"NewestFormat\":\"" + FormatVersions.NEWEST
+                        + "\"}\n");
         assertThat(get("/recentStartTime").body()).isEqualTo("{\"RecentStartTime\":\"2026-01-02 03:04:05\"}\n");
     }
 
@@ -116,7 +117,7 @@ class CommonRoutesTest {
                 "nothing=1           | ERR_OBJECT_NOT_FOUND: nothing is not found              | 5",
             })
     void anOptionIsChangedIfItTakesTheValue(String change, String status, int after) {
-        HttpAnswer answer = get("/updateConfig?" + change);
+        RouteResponse answer = get("/updateConfig?" + change);
         assertThat(answer.status()).isEqualTo(200);
         assertThat(answer.body()).isEqualTo("{\"update_status\":\"" + status + "\"}\n");
         assertThat(config.get(SLOTS)).isEqualTo(after);
@@ -144,7 +145,7 @@ class CommonRoutesTest {
     })
     void aPageOfAnotherServerChangesNoOption(String header, String value, int status) {
         HttpQuery query = HttpQuery.parse(false, "/updateConfig?slots=7", "", Map.of("host", "h:7", header, value));
-        HttpAnswer[] answer = new HttpAnswer[1];
+        RouteResponse[] answer = new RouteResponse[1];
         routes.answer(query).thenAccept(each -> answer[0] = each);
         assertThat(answer[0].status()).isEqualTo(status);
         assertThat(config.get(SLOTS)).isEqualTo(status == 200 ? 7 : 5);
@@ -163,7 +164,7 @@ class CommonRoutesTest {
     @CsvSource({"evil.example:7, 403", "10.0.0.1:7, 200", "localhost:7, 200"})
     void aForeignNameMakesNoPageOneOfThisServer(String host, int status) {
         Map<String, String> headers = Map.of("host", host, "origin", "http://" + host, "user-agent", "Mozilla/5.0");
-        HttpAnswer[] answer = new HttpAnswer[1];
+        RouteResponse[] answer = new RouteResponse[1];
         routes.answer(HttpQuery.parse(false, "/updateConfig?slots=7", "", headers))
                 .thenAccept(each -> answer[0] = each);
         assertThat(answer[0].status()).isEqualTo(status);
@@ -211,8 +212,8 @@ class CommonRoutesTest {
         assertThat(commands.execute("server-stat", List.of())).contains("\"bulk_load_failed_count\":3.0");
     }
 
-    private HttpAnswer get(String target) {
-        HttpAnswer[] answer = new HttpAnswer[1];
+    private RouteResponse get(String target) {
+        RouteResponse[] answer = new RouteResponse[1];
         routes.answer(HttpQuery.parse(false, target, "")).thenAccept(each -> answer[0] = each);
         return answer[0];
     }

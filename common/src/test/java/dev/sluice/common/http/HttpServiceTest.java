@@ -6,17 +6,17 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.memory.MemoryBudget;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Faces;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
 import dev.sluice.common.rpc.NoAuthentication;
+import dev.sluice.common.rpc.PortServices;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
 import dev.sluice.wire.admin.NegotiationRequest;
 import dev.sluice.wire.admin.NegotiationStatus;
 import java.io.IOException;
@@ -71,16 +71,16 @@ class HttpServiceTest {
 
     private HostPort start(Executor threads, HttpLimits limits) {
         HttpRoutes routes = new HttpRoutes()
-                .get("/hello", "greets", query -> HttpAnswer.text("hello " + query.parameters()))
-                .get("/need", "needs a name", query -> HttpAnswer.text(query.require("name")))
+                .get("/hello", "greets", query -> RouteResponse.text("hello " + query.parameters()))
+                .get("/need", "needs a name", query -> RouteResponse.text(query.require("name")))
                 .get("/break", "breaks", query -> {
                     throw new IllegalStateException("broken");
                 })
-                .get("/away", "is elsewhere", query -> HttpAnswer.redirect("http://127.0.0.1:1" + query.target()))
+                .get("/away", "is elsewhere", query -> RouteResponse.redirect("http://127.0.0.1:1" + query.target()))
                 .postLater(
                         "/echo",
                         "says it again",
-                        query -> CompletableFuture.supplyAsync(() -> HttpAnswer.json(List.of(query.body()))));
+                        query -> CompletableFuture.supplyAsync(() -> RouteResponse.json(List.of(query.body()))));
         NettyRpcServer started = NettyRpcServer.start(
                 io,
                 "127.0.0.1",
@@ -88,8 +88,8 @@ class HttpServiceTest {
                 handlers(),
                 null,
                 RpcLimits.DEFAULT,
-                new Faces(
-                        new HttpService(routes, threads, limits, AccessRules.OFF, new Denials(), answers),
+                new PortServices(
+                        new HttpService(routes, threads, limits, AccessRules.OFF, new AccessDenialLog(), answers),
                         code -> RpcMeter.NONE));
         open.add(started);
         return started.address();

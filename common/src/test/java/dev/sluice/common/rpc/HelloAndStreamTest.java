@@ -174,7 +174,7 @@ class HelloAndStreamTest {
             MessageCodec.readResult(raw.receiveFrame().result(), reply);
             assertThat(Wire.error(reply.getErr())).isEqualTo(talk ? ErrorCode.ERR_OK : ErrorCode.ERR_VERSION_OUTDATED);
             assertThat(reply.getFormatVersion()).isEqualTo(ours);
-            assertThat(reply.getNewestFormat()).isEqualTo(Formats.NEWEST);
+            assertThat(reply.getNewestFormat()).isEqualTo(FormatVersions.NEWEST);
         }
     }
 
@@ -187,7 +187,7 @@ class HelloAndStreamTest {
             MessageCodec.readResult(raw.receiveFrame().result(), reply);
 
             assertThat(Wire.error(reply.getErr())).isEqualTo(ErrorCode.ERR_VERSION_OUTDATED);
-            assertThat(reply.getHint()).contains("99 is newer than " + Formats.NEWEST);
+            assertThat(reply.getHint()).contains("99 is newer than " + FormatVersions.NEWEST);
 
             raw.send(GoldenBytesTest.request(RequestHeader.toServer(1000), InternalRpcs.LEARN_END, ENDED, 1));
             assertThat(raw.receiveFrame().error()).isEqualTo(ErrorCode.ERR_HANDLER_NOT_FOUND);

@@ -48,7 +48,7 @@ class ServerMemoryTest {
     private final BlockingQueue<Responder<MultiRemoveResponse>> removes = new LinkedBlockingQueue<>();
     private final RpcIo io = RpcIo.start("test", 2);
     private final NettyRpcServer server =
-            new NettyRpcServer(io, "127.0.0.1", 0, handlers(), null, RpcLimits.DEFAULT, Faces.RPC_ONLY, memory);
+            new NettyRpcServer(io, "127.0.0.1", 0, handlers(), null, RpcLimits.DEFAULT, PortServices.RPC_ONLY, memory);
     private final List<AutoCloseable> clients = new ArrayList<>();
 
     /** A get returns as many bytes as its key says; puts and removes wait for the test. */

@@ -19,7 +19,7 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.RowWriter;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
@@ -78,7 +78,7 @@ final class Demo {
             AdminClient admin = client.admin();
             int appId = admin.createApp(APP, partitions, REPLICAS, Map.of(), false);
             admin.awaitHealthy(APP, SERVE_TIMEOUT_MS);
-            say("App: " + APP + ", id " + appId + ", " + Count.of(partitions, "partition") + ", " + REPLICAS
+            say("App: " + APP + ", id " + appId + ", " + CountFormat.of(partitions, "partition") + ", " + REPLICAS
                     + " replicas each");
 
             Path store = directory.path().resolve("file-sets");
@@ -87,11 +87,11 @@ final class Demo {
             double buildSeconds = secondsSince(buildStart);
             say(
                     "File set: %s in %s, %,d bytes, built in %.1f s (%s with a key that came again)",
-                    Count.of(built.rows(), "row"),
-                    Count.of(built.files(), "file"),
+                    CountFormat.of(built.rows(), "row"),
+                    CountFormat.of(built.files(), "file"),
                     built.bytes(),
                     buildSeconds,
-                    Count.of(built.duplicates(), "row"));
+                    CountFormat.of(built.duplicates(), "row"));
 
             long loadStart = System.nanoTime();
             admin.startBulkLoad(LoadSource.merge(APP, "demo", OneboxLayout.PROVIDER, store.toString()));
@@ -179,7 +179,7 @@ final class Demo {
             }
         }
         if (wrong > 0) {
-            say("%s wrong", Count.of(wrong, "row"));
+            say("%s wrong", CountFormat.of(wrong, "row"));
         } else {
             say("Read back: every row of the input through the client, in %.1f s", secondsSince(start));
         }
@@ -204,11 +204,13 @@ final class Demo {
         List<String> faults = digests.faults(REPLICAS);
         faults.forEach(fault -> say("%s", fault));
         if (digests.rows() != rows) {
-            say("The replicas hold %s, expected %,d", Count.of(digests.rows(), "row"), rows);
+            say("The replicas hold %s, expected %,d", CountFormat.of(digests.rows(), "row"), rows);
             return false;
         }
         if (faults.isEmpty()) {
-            say("Replicas: all %d of every partition hold the same %s, by digest", REPLICAS, Count.of(rows, "row"));
+            say(
+                    "Replicas: all %d of every partition hold the same %s, by digest",
+                    REPLICAS, CountFormat.of(rows, "row"));
         }
         return faults.isEmpty();
     }
@@ -229,7 +231,7 @@ final class Demo {
             }
         }
         double seconds = secondsSince(start);
-        say("Sample: %s written through the client in %.1f s", Count.of(written, "row"), seconds);
+        say("Sample: %s written through the client in %.1f s", CountFormat.of(written, "row"), seconds);
         return written == 0 ? 0 : seconds * rowCount / written;
     }
 

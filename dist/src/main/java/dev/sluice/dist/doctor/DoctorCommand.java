@@ -10,8 +10,8 @@ import dev.sluice.common.config.Addresses;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.security.SecurityOptions;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import dev.sluice.common.security.TlsSettings;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
@@ -133,7 +133,7 @@ public final class DoctorCommand implements Callable<Integer> {
     /** Returns client options that use the server's own certificate, which is authorized for every request. */
     private static ClientOptions withCertificateOf(Config config, List<Finding> findings) {
         try {
-            TlsSettings settings = TlsPort.settings(config);
+            TlsSettings settings = ServerTlsMode.settings(config);
             findings.add(MachineChecks.certificate(new Tls(settings).validUntil(), Instant.now()));
             return ClientOptions.DEFAULTS.withTls(settings);
         } catch (ConfigException e) {

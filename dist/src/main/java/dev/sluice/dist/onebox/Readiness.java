@@ -5,7 +5,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.meta.format.FormatKeeper;
 import dev.sluice.wire.admin.AppInfo;
@@ -75,7 +75,7 @@ public final class Readiness {
         while (true) {
             hope.require();
             String format = checkFormat(client.admin());
-            if (format.equals(Integer.toString(Formats.NEWEST))) {
+            if (format.equals(Integer.toString(FormatVersions.NEWEST))) {
                 return Optional.empty();
             }
             if (format.contains(MetaOptions.RAISE_FORMAT.name()) || System.nanoTime() > deadline) {

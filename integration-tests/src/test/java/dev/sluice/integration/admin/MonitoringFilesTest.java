@@ -9,7 +9,7 @@ import dev.sluice.client.ClientOptions;
 import dev.sluice.client.ScheduleChange;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import java.net.URI;
@@ -83,7 +83,7 @@ class MonitoringFilesTest {
                 SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
             await().atMost(60, TimeUnit.SECONDS)
                     .ignoreExceptions()
-                    .until(() -> Integer.toString(Formats.NEWEST)
+                    .until(() -> Integer.toString(FormatVersions.NEWEST)
                             .equals(client.admin().clusterInfo().get("format")));
             client.admin().createApp("orders", 1, 1, Map.of(), true);
             client.admin()

@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.integration.SharedCluster;
@@ -101,7 +101,7 @@ class RpcCatalogueTest {
 
     @Test
     void theCatalogueHasEveryCodeThatTheServersKnow() throws IOException {
-        Set<String> missing = Stream.of(AdminRpcs.class, AbsentRpcs.class, DataRpcs.class)
+        Set<String> missing = Stream.of(AdminRpcs.class, UnsupportedRpcs.class, DataRpcs.class)
                 .flatMap(holder -> Stream.of(holder.getFields()))
                 .flatMap(RpcCatalogueTest::codes)
                 .collect(Collectors.toCollection(TreeSet::new));

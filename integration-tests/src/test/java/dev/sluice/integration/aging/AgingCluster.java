@@ -7,7 +7,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.onebox.FreePorts;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.meta.MetaOptions;
@@ -77,7 +77,7 @@ final class AgingCluster implements AutoCloseable {
         }
         awaitHealthy();
         eventually("the newest format")
-                .until(() -> admin().clusterInfo().get("format"), String.valueOf(Formats.NEWEST)::equals);
+                .until(() -> admin().clusterInfo().get("format"), String.valueOf(FormatVersions.NEWEST)::equals);
     }
 
     /** Waits until every server answers, every meta server has caught up, and every partition has all its replicas. */

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredKey;
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.wire.Blob;
@@ -222,14 +222,14 @@ final class SampleRequests {
         for (Server server : Server.values()) {
             add(server, AdminRpcs.REMOTE_COMMAND, new Command("help", List.of("help")));
             add(server, AdminRpcs.NEGOTIATION, new NegotiationRequest().setMsg(KEY));
-            samples.add(new Sample(server, HELLO, new Hello(Formats.NEWEST, ABSENT, node, 1)));
+            samples.add(new Sample(server, HELLO, new Hello(FormatVersions.NEWEST, ABSENT, node, 1)));
         }
-        AbsentRpcs.WITH_HINT.forEach(rpc -> meta(rpc, new AbsentServiceRequest()));
-        meta(AbsentRpcs.QUERY_PARTITION_SPLIT, new AbsentServiceRequest());
-        meta(AbsentRpcs.ADD_DUPLICATION, new AbsentServiceRequest());
-        meta(AbsentRpcs.MODIFY_DUPLICATION, new AbsentServiceRequest());
-        meta(AbsentRpcs.QUERY_DUPLICATION, new AbsentServiceRequest());
-        meta(AbsentRpcs.LIST_DUPLICATION, new AbsentServiceRequest());
+        UnsupportedRpcs.WITH_HINT.forEach(rpc -> meta(rpc, new AbsentServiceRequest()));
+        meta(UnsupportedRpcs.QUERY_PARTITION_SPLIT, new AbsentServiceRequest());
+        meta(UnsupportedRpcs.ADD_DUPLICATION, new AbsentServiceRequest());
+        meta(UnsupportedRpcs.MODIFY_DUPLICATION, new AbsentServiceRequest());
+        meta(UnsupportedRpcs.QUERY_DUPLICATION, new AbsentServiceRequest());
+        meta(UnsupportedRpcs.LIST_DUPLICATION, new AbsentServiceRequest());
     }
 
     private void addLoadsAndEpochs() {
@@ -302,7 +302,7 @@ final class SampleRequests {
                 InternalRpcs.NODE_STREAM,
                 new NodeStreamUp()
                         .setHello(new NodeHello(
-                                Formats.NEWEST, ABSENT, node, 1, List.of(new ReplicaOnDisk().setGpid(gpid)))));
+                                FormatVersions.NEWEST, ABSENT, node, 1, List.of(new ReplicaOnDisk().setGpid(gpid)))));
     }
 
     private <Q extends TBase<?, ?>> void meta(Rpc<Q, ?> rpc, Q request) {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +20,7 @@ class SampleRequestsTest {
     @Test
     void everyRequestTypeHasASample() throws IllegalAccessException {
         Set<String> taskCodes = new TreeSet<>();
-        for (Class<?> catalogue : List.of(DataRpcs.class, AdminRpcs.class, AbsentRpcs.class, InternalRpcs.class)) {
+        for (Class<?> catalogue : List.of(DataRpcs.class, AdminRpcs.class, UnsupportedRpcs.class, InternalRpcs.class)) {
             for (Field field : catalogue.getDeclaredFields()) {
                 field.setAccessible(true);
                 Object value = field.get(null);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.WireLong;
 import dev.sluice.wire.internal.Hello;
@@ -45,7 +45,7 @@ final class TestConnection implements AutoCloseable {
     void sayHello(HostPort as) throws IOException, TException {
         HelloReply reply = new HelloReply().setClusterId("");
         for (int i = 0; i < 2; i++) {
-            send(SampleRequests.HELLO, new Hello(Formats.NEWEST, reply.getClusterId(), Wire.address(as), 1));
+            send(SampleRequests.HELLO, new Hello(FormatVersions.NEWEST, reply.getClusterId(), Wire.address(as), 1));
             in.readInt();
             in.skipNBytes(in.readInt() + 4); // the error and the message type
             in.skipNBytes(in.readInt() + 4 + 3); // the name, the sequence id and the field header

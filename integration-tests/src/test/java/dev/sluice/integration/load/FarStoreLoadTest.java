@@ -22,7 +22,7 @@ import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.Checkpoints;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadStatus;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
@@ -95,7 +95,7 @@ class FarStoreLoadTest {
     private static CheckpointStatus saveAndRestore(LoadCluster cluster, String directory) throws Exception {
         // A new cluster uses the first format version until all servers have registered.
         await().atMost(30, TimeUnit.SECONDS)
-                .until(() -> Integer.toString(Formats.NEWEST)
+                .until(() -> Integer.toString(FormatVersions.NEWEST)
                         .equals(cluster.client().admin().clusterInfo().get("format")));
         Checkpoints checkpoints = cluster.client().admin().checkpoints();
         long epoch = checkpoints.start(APP, directory);

@@ -20,7 +20,7 @@ import dev.sluice.client.StoredCheckpoint;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
@@ -126,7 +126,9 @@ final class StoredDataTest {
                 assertEpochsContinue(client, lastMark);
             }
             await().atMost(PATIENCE)
-                    .until(() -> client.admin().clusterInfo().get("format"), String.valueOf(Formats.NEWEST)::equals);
+                    .until(
+                            () -> client.admin().clusterInfo().get("format"),
+                            String.valueOf(FormatVersions.NEWEST)::equals);
         }
     }
 

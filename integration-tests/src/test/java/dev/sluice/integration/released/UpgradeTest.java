@@ -21,7 +21,7 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
@@ -96,7 +96,7 @@ final class UpgradeTest {
     void nothingIsLostAndNoOperationFailsWhileServersOfTwoReleasesAreOneCluster(Release release) throws Exception {
         String old = Releases.joined(release.jars());
         boolean hasImages = release.format() >= 3;
-        boolean raisesFormat = release.format() < Formats.NEWEST;
+        boolean raisesFormat = release.format() < FormatVersions.NEWEST;
         processes.useClasses(old);
         for (int i = 0; i < SERVERS; i++) {
             processes.startMetaServer(i);
@@ -146,7 +146,7 @@ final class UpgradeTest {
             assertThat(admin.queryBulkLoad(APP).isEnded()).isFalse();
 
             layout.metaServers().forEach(server -> command(server, "config.set", "raise_format", "true"));
-            await().atMost(PATIENCE).until(this::format, String.valueOf(Formats.NEWEST)::equals);
+            await().atMost(PATIENCE).until(this::format, String.valueOf(FormatVersions.NEWEST)::equals);
             throttle("0");
             awaitSuccess(APP);
             writer.endAndReadBack();
@@ -158,7 +158,7 @@ final class UpgradeTest {
             processes.startReplicaServer(0);
             assertThat(processes.awaitReplicaServerEnd(0, PATIENCE)).isNotZero();
             assertThat(Files.readString(layout.directory().resolve("replica-1.log")))
-                    .contains("node.json: format version " + Formats.NEWEST);
+                    .contains("node.json: format version " + FormatVersions.NEWEST);
         }
     }
 

@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Faces;
-import dev.sluice.common.rpc.Guard;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
 import dev.sluice.common.rpc.NoAuthentication;
+import dev.sluice.common.rpc.PortServices;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcAuthorizer;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
 import dev.sluice.common.security.Kerberos;
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireString;
@@ -52,7 +52,7 @@ class KerberosTest {
     private Path directory;
 
     private final RpcIo io = RpcIo.start("kerberos-test", 2);
-    private final Denials denials = new Denials();
+    private final AccessDenialLog denials = new AccessDenialLog();
     private Realm realm;
     private Path keytab;
     private NettyRpcServer server;
@@ -64,7 +64,8 @@ class KerberosTest {
         keytab = realm.keytab(SERVICE);
         realm.logIn("first");
         AccessRules rules = new AccessRules(true, Set.of("node"), Set.of("ada"), Set.of(), Set.of(), true, 100);
-        Guard guard = new Guard(rules, Kerberos.of(config(keytab)), (header, request) -> Map.of(), denials);
+        RpcAuthorizer guard =
+                new RpcAuthorizer(rules, Kerberos.of(config(keytab)), (header, request) -> Map.of(), denials);
         RpcHandlers handlers = new RpcHandlers()
                 .on(
                         AdminRpcs.REMOTE_COMMAND,
@@ -78,7 +79,7 @@ class KerberosTest {
                 handlers,
                 null,
                 RpcLimits.DEFAULT,
-                new Faces(null, code -> RpcMeter.NONE, TlsPort.OFF, guard));
+                new PortServices(null, code -> RpcMeter.NONE, ServerTlsMode.OFF, guard));
         client = new NettyRpcClient(io, null, RpcLimits.DEFAULT);
     }
 

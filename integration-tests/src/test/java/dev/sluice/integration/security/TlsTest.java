@@ -5,21 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
-import dev.sluice.common.http.HttpAnswer;
 import dev.sluice.common.http.HttpLimits;
 import dev.sluice.common.http.HttpRoutes;
 import dev.sluice.common.http.HttpService;
+import dev.sluice.common.http.RouteResponse;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Faces;
 import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.NettyRpcServer;
+import dev.sluice.common.rpc.PortServices;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import dev.sluice.common.security.TlsSettings;
 import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.Command;
@@ -170,7 +170,7 @@ class TlsTest {
 
     private void start(boolean required, boolean certificateRequired) {
         tls = new Tls(serversOwn);
-        HttpRoutes routes = new HttpRoutes().get("/page", "a page", query -> HttpAnswer.text("a page"));
+        HttpRoutes routes = new HttpRoutes().get("/page", "a page", query -> RouteResponse.text("a page"));
         server = NettyRpcServer.start(
                 io,
                 "127.0.0.1",
@@ -178,10 +178,10 @@ class TlsTest {
                 echo(),
                 null,
                 RpcLimits.DEFAULT,
-                new Faces(
+                new PortServices(
                         new HttpService(routes, Runnable::run, HttpLimits.DEFAULT),
                         code -> RpcMeter.NONE,
-                        new TlsPort(tls, true, required, certificateRequired),
+                        new ServerTlsMode(tls, true, required, certificateRequired),
                         null));
     }
 

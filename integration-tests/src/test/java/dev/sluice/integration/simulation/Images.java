@@ -1,6 +1,6 @@
 package dev.sluice.integration.simulation;
 
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.leader.Decision;
@@ -36,9 +36,9 @@ final class Images {
             /** Raises the format version immediately. Images need it, and most runs end before the cluster would raise it. */
             @Override
             public void onLeading(long term, MetaState state) {
-                var unused = leader.submit((latest, wallMs) -> latest.format() == Formats.NEWEST
+                var unused = leader.submit((latest, wallMs) -> latest.format() == FormatVersions.NEWEST
                         ? Decision.reply(true)
-                        : Decision.record(true, new FormatRaised(Formats.NEWEST)));
+                        : Decision.record(true, new FormatRaised(FormatVersions.NEWEST)));
             }
 
             @Override

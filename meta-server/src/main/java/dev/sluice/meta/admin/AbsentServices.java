@@ -1,8 +1,8 @@
 package dev.sluice.meta.admin;
 
 import dev.sluice.common.ErrorCode;
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.wire.admin.AbsentServiceRequest;
@@ -24,21 +24,24 @@ final class AbsentServices {
     private AbsentServices() {}
 
     static void register(LeaderGate gate) {
-        AbsentRpcs.WITH_HINT.forEach(rpc -> absent(gate, rpc, AbsentServices::withHint));
-        absent(gate, AbsentRpcs.QUERY_PARTITION_SPLIT, AbsentServices::querySplit);
+        UnsupportedRpcs.WITH_HINT.forEach(rpc -> absent(gate, rpc, AbsentServices::withHint));
+        absent(gate, UnsupportedRpcs.QUERY_PARTITION_SPLIT, AbsentServices::querySplit);
         absent(
                 gate,
-                AbsentRpcs.ADD_DUPLICATION,
+                UnsupportedRpcs.ADD_DUPLICATION,
                 error -> new AddDuplicationResponse().setErr(Wire.error(error)).setHint(ABSENT));
-        absent(gate, AbsentRpcs.MODIFY_DUPLICATION, error -> new ModifyDuplicationResponse().setErr(Wire.error(error)));
         absent(
                 gate,
-                AbsentRpcs.QUERY_DUPLICATION,
+                UnsupportedRpcs.MODIFY_DUPLICATION,
+                error -> new ModifyDuplicationResponse().setErr(Wire.error(error)));
+        absent(
+                gate,
+                UnsupportedRpcs.QUERY_DUPLICATION,
                 error ->
                         new QueryDuplicationResponse().setErr(Wire.error(error)).setEntries(List.of()));
         absent(
                 gate,
-                AbsentRpcs.LIST_DUPLICATION,
+                UnsupportedRpcs.LIST_DUPLICATION,
                 error -> new ListDuplicationResponse()
                         .setErr(Wire.error(error))
                         .setHintMessage(ABSENT)

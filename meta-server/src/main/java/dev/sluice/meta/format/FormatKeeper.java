@@ -6,7 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.EventLoop;
@@ -74,7 +74,7 @@ public final class FormatKeeper implements StateListener {
     /** Describes the current format version and what blocks a newer one. Thread-safe. */
     public String describe() {
         int written = leader.state().format();
-        return written >= Formats.NEWEST ? String.valueOf(written) : written + standing;
+        return written >= FormatVersions.NEWEST ? String.valueOf(written) : written + standing;
     }
 
     @Override
@@ -90,7 +90,7 @@ public final class FormatKeeper implements StateListener {
     }
 
     private void look(long of) {
-        if (of == term && leader.state().format() < Formats.NEWEST) {
+        if (of == term && leader.state().format() < FormatVersions.NEWEST) {
             loop.schedule(LOOK_EVERY_MS, () -> look(of));
             askServers(of);
         }
@@ -101,7 +101,7 @@ public final class FormatKeeper implements StateListener {
         commands.register(
                 COMMAND, "Checks now whether the format version can be raised; shows the last result.", arguments -> {
                     loop.execute(() -> {
-                        if (term != 0 && leader.state().format() < Formats.NEWEST) {
+                        if (term != 0 && leader.state().format() < FormatVersions.NEWEST) {
                             askServers(term);
                         }
                     });
@@ -129,9 +129,9 @@ public final class FormatKeeper implements StateListener {
 
     private void onAnswers(Census census) {
         int written = leader.state().format();
-        int shared = census.shared(Formats.NEWEST);
+        int shared = census.shared(FormatVersions.NEWEST);
         if (shared <= written) {
-            note("; " + Formats.NEWEST + " waits for " + census.obstacle(Formats.NEWEST));
+            note("; " + FormatVersions.NEWEST + " waits for " + census.obstacle(FormatVersions.NEWEST));
         } else if (!mayRaise.getAsBoolean()) {
             note("; all servers read " + shared + ", which waits for the option raise_format");
         } else {
@@ -167,7 +167,7 @@ public final class FormatKeeper implements StateListener {
     /** The first release does not report this field. */
     private static int newest(WireString answer) {
         try {
-            return JSON.readTree(answer.text()).path(ServerInfo.NEWEST_FORMAT).asInt(Formats.FIRST);
+            return JSON.readTree(answer.text()).path(ServerInfo.NEWEST_FORMAT).asInt(FormatVersions.FIRST);
         } catch (JsonProcessingException e) {
             LOG.warn("{} of another meta server is no JSON: {}", ServerInfo.COMMAND, answer.text(), e);
             return Census.UNKNOWN;

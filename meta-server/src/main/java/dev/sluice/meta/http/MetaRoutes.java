@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.http.BadRequestException;
-import dev.sluice.common.http.HttpAnswer;
 import dev.sluice.common.http.HttpQuery;
 import dev.sluice.common.http.HttpRoutes;
+import dev.sluice.common.http.RouteResponse;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.Wire;
@@ -75,7 +75,7 @@ public final class MetaRoutes {
         routes.get(
                 "/envs/list",
                 "the envs that an app may have: type, limitation and a sample",
-                query -> HttpAnswer.json(AppEnvs.describe()));
+                query -> RouteResponse.json(AppEnvs.describe()));
         routes.getLater("/meta/app", "name=<app>[&detail]: one app", meta::app)
                 .getLater("/meta/apps", "[detail]: the apps there are", meta::apps)
                 .getLater("/meta/nodes", "[detail]: the replica servers", meta::nodes)
@@ -96,7 +96,7 @@ public final class MetaRoutes {
                         meta::usageScenario);
     }
 
-    private CompletionStage<HttpAnswer> app(HttpQuery query) {
+    private CompletionStage<RouteResponse> app(HttpQuery query) {
         String name = query.parameters().getOrDefault(NAME, "");
         if (name.isEmpty()) {
             throw new BadRequestException("app name shouldn't be empty");
@@ -112,9 +112,9 @@ public final class MetaRoutes {
         });
     }
 
-    private CompletionStage<HttpAnswer> apps(HttpQuery query) {
+    private CompletionStage<RouteResponse> apps(HttpQuery query) {
         return availableApps().thenCompose(reply -> {
-            Optional<HttpAnswer> refusal = refusal(query, Wire.error(reply.getErr()));
+            Optional<RouteResponse> refusal = refusal(query, Wire.error(reply.getErr()));
             if (refusal.isPresent()) {
                 return CompletableFuture.completedFuture(refusal.get());
             }
@@ -128,9 +128,9 @@ public final class MetaRoutes {
         });
     }
 
-    private CompletionStage<HttpAnswer> nodes(HttpQuery query) {
+    private CompletionStage<RouteResponse> nodes(HttpQuery query) {
         return calls.call(AdminRpcs.LIST_NODES, new ListNodesRequest()).thenCompose(reply -> {
-            Optional<HttpAnswer> refusal = refusal(query, Wire.error(reply.getErr()));
+            Optional<RouteResponse> refusal = refusal(query, Wire.error(reply.getErr()));
             if (refusal.isPresent()) {
                 return CompletableFuture.completedFuture(refusal.get());
             }
@@ -147,40 +147,40 @@ public final class MetaRoutes {
         });
     }
 
-    private CompletionStage<HttpAnswer> cluster(HttpQuery query) {
+    private CompletionStage<RouteResponse> cluster(HttpQuery query) {
         return calls.call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest())
                 .thenApply(reply -> refusal(query, Wire.error(reply.getErr())).orElseGet(() -> {
                     Map<String, String> info = new LinkedHashMap<>();
                     for (int i = 0; i < reply.getKeysSize(); i++) {
                         info.put(reply.getKeys().get(i), reply.getValues().get(i));
                     }
-                    return HttpAnswer.json(Map.of("cluster_info", info));
+                    return RouteResponse.json(Map.of("cluster_info", info));
                 }));
     }
 
-    private CompletionStage<HttpAnswer> envs(HttpQuery query) {
+    private CompletionStage<RouteResponse> envs(HttpQuery query) {
         String name = query.require(NAME);
         return availableApps()
                 .thenApply(reply -> refusal(query, Wire.error(reply.getErr()))
                         .orElseGet(() -> reply.getInfos().stream()
                                 .filter(app -> app.getAppName().equals(name))
                                 .findFirst()
-                                .map(app -> HttpAnswer.json(new TreeMap<>(app.getEnvs())))
+                                .map(app -> RouteResponse.json(new TreeMap<>(app.getEnvs())))
                                 .orElseGet(() -> tableNotFound(name))));
     }
 
-    private CompletionStage<HttpAnswer> queryLoad(HttpQuery query) {
+    private CompletionStage<RouteResponse> queryLoad(HttpQuery query) {
         String name = query.require(NAME);
         return calls.call(AdminRpcs.QUERY_BULK_LOAD_STATUS, new QueryBulkLoadRequest(name))
                 .thenApply(reply -> redirect(query, Wire.error(reply.getErr())).orElseGet(() -> {
                     Map<String, String> fields = new LinkedHashMap<>();
                     fields.put("error", reply.getErr().name());
                     fields.put("app_status", "replication::bulk_load_status::" + reply.getAppStatus());
-                    return HttpAnswer.json(fields);
+                    return RouteResponse.json(fields);
                 }));
     }
 
-    private CompletionStage<HttpAnswer> startLoad(HttpQuery query) {
+    private CompletionStage<RouteResponse> startLoad(HttpQuery query) {
         JsonNode body = body(query);
         StartBulkLoadRequest request = new StartBulkLoadRequest()
                 .setAppName(field(body, APP_NAME))
@@ -191,7 +191,7 @@ public final class MetaRoutes {
                 .thenApply(reply -> result(query, reply.getErr(), "hint_msg", reply.getHintMsg()));
     }
 
-    private CompletionStage<HttpAnswer> startCompaction(HttpQuery query) {
+    private CompletionStage<RouteResponse> startCompaction(HttpQuery query) {
         JsonNode body = body(query);
         return switch (field(body, "type")) {
             case "once" -> compactOnce(query, body);
@@ -200,7 +200,7 @@ public final class MetaRoutes {
         };
     }
 
-    private CompletionStage<HttpAnswer> compactOnce(HttpQuery query, JsonNode body) {
+    private CompletionStage<RouteResponse> compactOnce(HttpQuery query, JsonNode body) {
         StartManualCompactRequest request = new StartManualCompactRequest(field(body, APP_NAME));
         findInteger(body, "target_level", Integer.MAX_VALUE)
                 .ifPresent(level -> request.setTargetLevel(Math.toIntExact(level)));
@@ -217,7 +217,7 @@ public final class MetaRoutes {
     }
 
     /** Schedules a daily compaction at the given times. */
-    private CompletionStage<HttpAnswer> compactDaily(HttpQuery query, JsonNode body) {
+    private CompletionStage<RouteResponse> compactDaily(HttpQuery query, JsonNode body) {
         Map<String, String> envs = new TreeMap<>();
         envs.put("manual_compact.periodic.trigger_time", field(body, "trigger_time"));
         envs.put(
@@ -232,12 +232,12 @@ public final class MetaRoutes {
         return setEnvs(query, body, envs);
     }
 
-    private CompletionStage<HttpAnswer> usageScenario(HttpQuery query) {
+    private CompletionStage<RouteResponse> usageScenario(HttpQuery query) {
         JsonNode body = body(query);
         return setEnvs(query, body, Map.of(USAGE_SCENARIO, field(body, "scenario")));
     }
 
-    private CompletionStage<HttpAnswer> setEnvs(HttpQuery query, JsonNode body, Map<String, String> envs) {
+    private CompletionStage<RouteResponse> setEnvs(HttpQuery query, JsonNode body, Map<String, String> envs) {
         List<Map.Entry<String, String>> entries = List.copyOf(envs.entrySet());
         UpdateAppEnvRequest request = new UpdateAppEnvRequest()
                 .setAppName(field(body, APP_NAME))
@@ -248,12 +248,12 @@ public final class MetaRoutes {
                 .thenApply(reply -> result(query, reply.getErr(), HINT_MESSAGE, reply.getHintMessage()));
     }
 
-    private HttpAnswer result(HttpQuery query, WireErrorCode error, String hintName, String hint) {
+    private RouteResponse result(HttpQuery query, WireErrorCode error, String hintName, String hint) {
         return redirect(query, Wire.error(error)).orElseGet(() -> {
             Map<String, String> fields = new LinkedHashMap<>();
             fields.put("error", error.name());
             fields.put(hintName, hint);
-            return HttpAnswer.json(fields);
+            return RouteResponse.json(fields);
         });
     }
 
@@ -287,32 +287,33 @@ public final class MetaRoutes {
         return nodes;
     }
 
-    private static HttpAnswer tables(TextTable... tables) {
+    private static RouteResponse tables(TextTable... tables) {
         Map<String, Object> all = new LinkedHashMap<>();
         for (TextTable table : tables) {
             all.put(table.name(), table.toTexts());
         }
-        return HttpAnswer.json(all);
+        return RouteResponse.json(all);
     }
 
-    private static HttpAnswer tableNotFound(String name) {
-        return HttpAnswer.notFound("table not found: \"" + name + "\"");
+    private static RouteResponse tableNotFound(String name) {
+        return RouteResponse.notFound("table not found: \"" + name + "\"");
     }
 
     /** A redirect to the leader or an error response; empty if the call succeeded. */
-    private Optional<HttpAnswer> refusal(HttpQuery query, ErrorCode error) {
+    private Optional<RouteResponse> refusal(HttpQuery query, ErrorCode error) {
         return error.isOk()
                 ? Optional.empty()
-                : redirect(query, error).or(() -> Optional.of(HttpAnswer.failure(500, error.toString())));
+                : redirect(query, error).or(() -> Optional.of(RouteResponse.failure(500, error.toString())));
     }
 
-    private Optional<HttpAnswer> redirect(HttpQuery query, ErrorCode error) {
+    private Optional<RouteResponse> redirect(HttpQuery query, ErrorCode error) {
         if (error != ErrorCode.ERR_FORWARD_TO_OTHERS) {
             return Optional.empty();
         }
         return Optional.of(leader.get()
-                .map(address -> HttpAnswer.redirect(query.scheme() + "://" + address + query.target()))
-                .orElseGet(() -> HttpAnswer.failure(500, "this meta server does not lead, and knows no leader yet")));
+                .map(address -> RouteResponse.redirect(query.scheme() + "://" + address + query.target()))
+                .orElseGet(
+                        () -> RouteResponse.failure(500, "this meta server does not lead, and knows no leader yet")));
     }
 
     private static JsonNode body(HttpQuery query) {

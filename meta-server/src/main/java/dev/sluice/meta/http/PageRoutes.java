@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.http.BadRequestException;
-import dev.sluice.common.http.HttpAnswer;
 import dev.sluice.common.http.HttpQuery;
 import dev.sluice.common.http.HttpRoutes;
+import dev.sluice.common.http.RouteResponse;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.Wire;
@@ -88,9 +88,9 @@ public final class PageRoutes {
             Supplier<Set<String>> names) {
         PageRoutes page =
                 new PageRoutes(calls, new PageState(calls, state), new PageGuard(mayAct, names), leader, clock);
-        HttpAnswer html = file("page.html", "text/html; charset=utf-8");
-        HttpAnswer css = file("page.css", "text/css; charset=utf-8");
-        HttpAnswer script = file("page.js", "text/javascript; charset=utf-8");
+        RouteResponse html = file("page.html", "text/html; charset=utf-8");
+        RouteResponse css = file("page.css", "text/css; charset=utf-8");
+        RouteResponse script = file("page.js", "text/javascript; charset=utf-8");
         routes.page(PAGE, names)
                 .get(PAGE, "the web page, for browsers", query -> html)
                 .get(PAGE + "/page.css", "its style", query -> css)
@@ -102,19 +102,19 @@ public final class PageRoutes {
                         page::act);
     }
 
-    private static HttpAnswer file(String name, String type) {
+    private static RouteResponse file(String name, String type) {
         try (InputStream in = Objects.requireNonNull(PageRoutes.class.getResourceAsStream(name), name)) {
-            return new HttpAnswer(200, type, new String(in.readAllBytes(), StandardCharsets.UTF_8), HEADERS);
+            return new RouteResponse(200, type, new String(in.readAllBytes(), StandardCharsets.UTF_8), HEADERS);
         } catch (IOException e) {
             throw new UncheckedIOException(name + " of this release cannot be read", e);
         }
     }
 
-    private CompletionStage<HttpAnswer> show(HttpQuery query) {
+    private CompletionStage<RouteResponse> show(HttpQuery query) {
         return read().thenApply(now -> show(query, now));
     }
 
-    private HttpAnswer show(HttpQuery query, Optional<Map<String, Object>> now) {
+    private RouteResponse show(HttpQuery query, Optional<Map<String, Object>> now) {
         Map<String, Object> shown = new LinkedHashMap<>();
         if (now.isEmpty()) {
             shown.put("follows", leader.get().map(HostPort::toString).orElse(""));
@@ -124,8 +124,9 @@ public final class PageRoutes {
             shown.put("token", refusal.isEmpty() ? guard.token() : "");
             shown.putAll(now.get());
         }
-        HttpAnswer answer = HttpAnswer.json(shown);
-        return new HttpAnswer(answer.status(), "application/json", answer.body(), Map.of("Cache-Control", "no-store"));
+        RouteResponse answer = RouteResponse.json(shown);
+        return new RouteResponse(
+                answer.status(), "application/json", answer.body(), Map.of("Cache-Control", "no-store"));
     }
 
     /** Concurrent requests share one asynchronous read, so that a slow leader blocks no other HTTP request. */
@@ -142,11 +143,11 @@ public final class PageRoutes {
         isOld = true;
     }
 
-    private CompletionStage<HttpAnswer> act(HttpQuery query) {
+    private CompletionStage<RouteResponse> act(HttpQuery query) {
         String refusal = guard.refusalOfAction(query);
         if (!refusal.isEmpty()) {
             LOG.warn("An action of the web page is refused: {}", refusal);
-            return CompletableFuture.completedFuture(HttpAnswer.failure(403, refusal));
+            return CompletableFuture.completedFuture(RouteResponse.failure(403, refusal));
         }
         JsonNode wanted = body(query);
         String app = wanted.path("app").asText();
@@ -158,7 +159,7 @@ public final class PageRoutes {
         });
     }
 
-    private CompletableFuture<HttpAnswer> perform(String what, String app) {
+    private CompletableFuture<RouteResponse> perform(String what, String app) {
         return switch (what) {
             case "pause load" -> control(app, BulkLoadControlType.BLC_PAUSE);
             case "resume load" -> control(app, BulkLoadControlType.BLC_RESTART);
@@ -175,15 +176,15 @@ public final class PageRoutes {
         };
     }
 
-    private CompletableFuture<HttpAnswer> control(String app, BulkLoadControlType type) {
+    private CompletableFuture<RouteResponse> control(String app, BulkLoadControlType type) {
         return calls.call(AdminRpcs.CONTROL_BULK_LOAD, new ControlBulkLoadRequest(app, type))
                 .thenApply(reply -> result(reply.getErr(), reply.getHintMsg()));
     }
 
-    private static HttpAnswer result(@Nullable WireErrorCode error, @Nullable String hint) {
+    private static RouteResponse result(@Nullable WireErrorCode error, @Nullable String hint) {
         return Wire.error(error).isOk()
-                ? HttpAnswer.text("")
-                : HttpAnswer.failure(409, hint == null || hint.isEmpty() ? String.valueOf(Wire.error(error)) : hint);
+                ? RouteResponse.text("")
+                : RouteResponse.failure(409, hint == null || hint.isEmpty() ? String.valueOf(Wire.error(error)) : hint);
     }
 
     private static JsonNode body(HttpQuery query) {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.file.FileSystem;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.StateLines;
 import java.io.IOException;
@@ -126,11 +126,11 @@ public final class ImageFile {
         } catch (JsonProcessingException e) {
             throw new DamagedImageException(path, "its first line says nothing of an image", e);
         }
-        if (head.layout() != LAYOUT || head.format() > Formats.NEWEST) {
+        if (head.layout() != LAYOUT || head.format() > FormatVersions.NEWEST) {
             requireChecksumIfPresent(path, in);
             throw new IOException(path + " is an image of layout " + head.layout() + " and format version "
                     + head.format() + ": this release reads layout " + LAYOUT + " and format versions up to "
-                    + Formats.NEWEST + "; use the release that wrote it");
+                    + FormatVersions.NEWEST + "; use the release that wrote it");
         }
         return head;
     }

@@ -1,6 +1,6 @@
 package dev.sluice.meta.journal;
 
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.meta.journal.LeaseRpcType.Followers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -70,7 +70,8 @@ final class RaftOverTls extends RaftServerRpcWithProxy<RaftLink, PeerProxyMap<Ra
         }
     }
 
-    private RaftOverTls(RaftServer server, EventLoopGroup asking, TimeDuration timeout, TlsPort tls, RaftPort port) {
+    private RaftOverTls(
+            RaftServer server, EventLoopGroup asking, TimeDuration timeout, ServerTlsMode tls, RaftPort port) {
         super(
                 server::getId,
                 id -> new PeerProxyMap<>(

@@ -2,8 +2,8 @@ package dev.sluice.meta.journal;
 
 import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.PeerName;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
-import dev.sluice.common.security.TlsPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -47,14 +47,14 @@ final class RaftPort {
 
     private final RaftServer server;
     private final InetSocketAddress wanted;
-    private final TlsPort tlsPort;
+    private final ServerTlsMode tlsPort;
     private final AccessRules access;
     private final EventLoopGroup answering =
             new NioEventLoopGroup(THREADS, new DefaultThreadFactory("sluice-raft-answer", true));
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private volatile @Nullable Channel listening;
 
-    RaftPort(RaftServer server, InetSocketAddress wanted, TlsPort tlsPort, AccessRules access) {
+    RaftPort(RaftServer server, InetSocketAddress wanted, ServerTlsMode tlsPort, AccessRules access) {
         this.server = server;
         this.wanted = wanted;
         this.tlsPort = tlsPort;

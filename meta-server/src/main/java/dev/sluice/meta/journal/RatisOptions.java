@@ -2,7 +2,7 @@ package dev.sluice.meta.journal;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.ServerTlsMode;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -26,7 +26,7 @@ public record RatisOptions(
         String bindHost,
         long firstElectionTimeoutMs,
         long electionTimeoutMs,
-        TlsPort tls,
+        ServerTlsMode tls,
         AccessRules access) {
     /**
      * The addresses of a member.
@@ -62,7 +62,7 @@ public record RatisOptions(
                 bindHost,
                 firstElectionTimeoutMs,
                 electionTimeoutMs,
-                TlsPort.OFF,
+                ServerTlsMode.OFF,
                 AccessRules.OFF);
     }
 

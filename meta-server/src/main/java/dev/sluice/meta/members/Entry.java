@@ -2,7 +2,7 @@ package dev.sluice.meta.members;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.journal.Members;
@@ -154,7 +154,7 @@ public final class Entry implements AutoCloseable {
             loop.close();
             return;
         }
-        List<String> words = MemberCommands.join(members.self(), servers, Formats.NEWEST, undecided);
+        List<String> words = MemberCommands.join(members.self(), servers, FormatVersions.NEWEST, undecided);
         Set<HostPort> all = new TreeSet<>(servers);
         all.addAll(told);
         for (HostPort server : all) {

@@ -2,7 +2,7 @@ package dev.sluice.meta.node;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
 import dev.sluice.wire.internal.NodeHello;
@@ -31,10 +31,10 @@ record HelloRefusal(ErrorCode error, String hint) {
             long heardIncarnation,
             boolean isDead) {
         String cluster = hello.getClusterId() == null ? "" : hello.getClusterId();
-        if (hello.getFormatVersion() > Formats.NEWEST) {
+        if (hello.getFormatVersion() > FormatVersions.NEWEST) {
             return new HelloRefusal(
                     ErrorCode.ERR_INVALID_VERSION,
-                    "format version " + hello.getFormatVersion() + " is newer than " + Formats.NEWEST
+                    "format version " + hello.getFormatVersion() + " is newer than " + FormatVersions.NEWEST
                             + ": upgrade the meta servers first");
         }
         if (term == 0) {
@@ -51,7 +51,7 @@ record HelloRefusal(ErrorCode error, String hint) {
         if (formats(hello).newest() < state.format()) {
             return new HelloRefusal(
                     ErrorCode.ERR_INVALID_VERSION,
-                    Formats.tooOld(state.format(), formats(hello).newest()));
+                    FormatVersions.tooOld(state.format(), formats(hello).newest()));
         }
         if (sender.isEmpty()) {
             return NO_ADDRESS;
@@ -67,7 +67,7 @@ record HelloRefusal(ErrorCode error, String hint) {
                         "incarnation " + hello.getIncarnation() + " is older than " + newest + ", which was here");
     }
 
-    private static Formats formats(NodeHello hello) {
-        return Formats.said(hello.getFormatVersion(), hello.getNewestFormat());
+    private static FormatVersions formats(NodeHello hello) {
+        return FormatVersions.said(hello.getFormatVersion(), hello.getNewestFormat());
     }
 }

@@ -4,7 +4,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
@@ -285,8 +285,8 @@ public final class NodeRegistry implements StateListener {
             directives.onNewRun(address);
         }
         session.connect(stream, hello.getIncarnation(), loop.nowMs());
-        session.newestFormat =
-                Formats.said(hello.getFormatVersion(), hello.getNewestFormat()).newest();
+        session.newestFormat = FormatVersions.said(hello.getFormatVersion(), hello.getNewestFormat())
+                .newest();
         holdUntilSettled(session, stream);
         from.session = session;
         if (hello.getReplicas() != null) {

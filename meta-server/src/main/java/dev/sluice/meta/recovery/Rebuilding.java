@@ -4,7 +4,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.recovery.NodeDisk.Description;
 import dev.sluice.meta.recovery.NodeDisk.Replica;
 import dev.sluice.meta.state.AppRecord.AppCreated;
@@ -80,8 +80,8 @@ public final class Rebuilding {
         }
         List<MetaRecord> records = new ArrayList<>();
         records.add(new ClusterCreated(clusters.iterator().next(), wallMs, level));
-        int format = disks.stream().mapToInt(NodeDisk::format).max().orElse(Formats.FIRST);
-        if (format > Formats.FIRST) {
+        int format = disks.stream().mapToInt(NodeDisk::format).max().orElse(FormatVersions.FIRST);
+        if (format > FormatVersions.FIRST) {
             records.add(new FormatRaised(format));
         }
         List<Configuration> configurations = new ArrayList<>();

@@ -1,7 +1,7 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 
 /** Journal records about the cluster as a whole. */
 public sealed interface ClusterRecord extends MetaRecord {
@@ -42,9 +42,9 @@ public sealed interface ClusterRecord extends MetaRecord {
 
         @Override
         public MetaState replayOn(MetaState state) {
-            if (format <= state.format() || format > Formats.NEWEST) {
+            if (format <= state.format() || format > FormatVersions.NEWEST) {
                 throw new IllegalArgumentException("format version " + format + " after " + state.format()
-                        + ": this server reads up to " + Formats.NEWEST);
+                        + ": this server reads up to " + FormatVersions.NEWEST);
             }
             return CheckpointRecord.onFormatRaised(state.withFormat(format), state.format());
         }

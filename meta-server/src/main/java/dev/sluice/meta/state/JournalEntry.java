@@ -2,7 +2,7 @@ package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import java.io.IOException;
 import java.util.List;
 
@@ -21,7 +21,7 @@ public record JournalEntry(int format, long term, long batch, List<MetaRecord> r
     }
 
     public JournalEntry(long term, long batch, List<MetaRecord> records) {
-        this(records.stream().mapToInt(MetaRecord::since).max().orElse(Formats.FIRST), term, batch, records);
+        this(records.stream().mapToInt(MetaRecord::since).max().orElse(FormatVersions.FIRST), term, batch, records);
     }
 
     public byte[] toBytes() {
@@ -51,10 +51,10 @@ public record JournalEntry(int format, long term, long batch, List<MetaRecord> r
     }
 
     private static void requireKnown(int format) {
-        if (format < Formats.FIRST || format > Formats.NEWEST) {
+        if (format < FormatVersions.FIRST || format > FormatVersions.NEWEST) {
             throw new UnreadableEntryException(
-                    "journal entry of format " + format + ": this server reads formats " + Formats.FIRST + " to "
-                            + Formats.NEWEST + "; install the release here that the other meta servers run",
+                    "journal entry of format " + format + ": this server reads formats " + FormatVersions.FIRST + " to "
+                            + FormatVersions.NEWEST + "; install the release here that the other meta servers run",
                     null);
         }
     }

@@ -1,7 +1,7 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 
 /**
  * One change of the meta state, as stored in the journal.
@@ -18,6 +18,6 @@ public sealed interface MetaRecord
 
     /** The format version that introduced this record. It is written only after the cluster has reached that version. */
     default int since() {
-        return Formats.FIRST;
+        return FormatVersions.FIRST;
     }
 }

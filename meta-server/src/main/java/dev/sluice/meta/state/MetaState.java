@@ -5,7 +5,7 @@ import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.Loads;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ public final class MetaState {
                     Loads.NONE,
                     TreePMap.empty(),
                     TreePMap.empty(),
-                    Formats.FIRST,
+                    FormatVersions.FIRST,
                     MetaImages.NONE,
                     0)
             .done();
@@ -260,7 +260,10 @@ public final class MetaState {
         StateDraft next = draft();
         next.format = raised;
         // The first version is not hashed, so that its digest matches releases that had no format version.
-        next.moveDigest("format", format == Formats.FIRST ? null : format, raised == Formats.FIRST ? null : raised);
+        next.moveDigest(
+                "format",
+                format == FormatVersions.FIRST ? null : format,
+                raised == FormatVersions.FIRST ? null : raised);
         return next.done();
     }
 

@@ -3,9 +3,9 @@ package dev.sluice.meta.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
@@ -185,7 +185,7 @@ class ClusterAdminTest {
 
     @Test
     void whatSluiceDoesNotHaveIsSaidSo() {
-        assertThat(AbsentRpcs.WITH_HINT)
+        assertThat(UnsupportedRpcs.WITH_HINT)
                 .isNotEmpty()
                 .allSatisfy(rpc -> assertThat(meta.call(rpc, new AbsentServiceRequest())
                                 .getErr()

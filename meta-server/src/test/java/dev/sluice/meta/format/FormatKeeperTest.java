@@ -7,7 +7,7 @@ import dev.sluice.common.command.CommandHandler;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.testing.SimulatedNetwork;
 import dev.sluice.common.time.testing.VirtualTime;
@@ -48,7 +48,7 @@ final class FormatKeeperTest {
     private final MetaLeader leader = new MetaLeader(time, journal, failure -> {
         throw new AssertionError(failure);
     });
-    private final Map<HostPort, Integer> nodes = new TreeMap<>(Map.of(NODE, Formats.NEWEST));
+    private final Map<HostPort, Integer> nodes = new TreeMap<>(Map.of(NODE, FormatVersions.NEWEST));
     private boolean mayRaise = true;
     private final FormatKeeper keeper = new FormatKeeper(
             time,
@@ -73,15 +73,15 @@ final class FormatKeeperTest {
     void itIsRaisedOnceEveryServerReadsTheNewOne() {
         answerAsThisRelease();
         time.advance(A_WHILE_MS);
-        assertThat(leader.state().format()).isEqualTo(Formats.NEWEST);
-        assertThat(keeper.describe()).isEqualTo(String.valueOf(Formats.NEWEST));
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);
+        assertThat(keeper.describe()).isEqualTo(String.valueOf(FormatVersions.NEWEST));
     }
 
     @Test
     void aMetaServerOfTheFirstReleaseAndOneThatIsAwayHoldItBack() {
         time.advance(A_WHILE_MS);
         assertThat(keeper.describe())
-                .isEqualTo("1; " + Formats.NEWEST + " waits for 127.0.0.1:34602, which does not answer");
+                .isEqualTo("1; " + FormatVersions.NEWEST + " waits for 127.0.0.1:34602, which does not answer");
 
         answer(new RpcHandlers()
                 .on(
@@ -91,26 +91,26 @@ final class FormatKeeperTest {
                                 responder.reply(WireString.of("{\"version\":\"Sluice 0.1.0\"}"))));
         time.advance(A_WHILE_MS);
         assertThat(keeper.describe())
-                .isEqualTo("1; " + Formats.NEWEST + " waits for 127.0.0.1:34602, which reads up to 1");
-        assertThat(leader.state().format()).isEqualTo(Formats.FIRST);
+                .isEqualTo("1; " + FormatVersions.NEWEST + " waits for 127.0.0.1:34602, which reads up to 1");
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
 
         answerAsThisRelease();
         time.advance(A_WHILE_MS);
-        assertThat(leader.state().format()).isEqualTo(Formats.NEWEST);
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);
     }
 
     @Test
     void aReplicaServerHoldsItBackWhileItIsAwayOrOld() {
         answerAsThisRelease();
-        for (int old : new int[] {Census.UNKNOWN, Formats.FIRST}) {
+        for (int old : new int[] {Census.UNKNOWN, FormatVersions.FIRST}) {
             nodes.put(NODE, old);
             time.advance(A_WHILE_MS);
-            assertThat(leader.state().format()).isEqualTo(Formats.FIRST);
+            assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
             assertThat(keeper.describe()).contains(NODE.toString());
         }
-        nodes.put(NODE, Formats.NEWEST);
+        nodes.put(NODE, FormatVersions.NEWEST);
         time.advance(A_WHILE_MS);
-        assertThat(leader.state().format()).isEqualTo(Formats.NEWEST);
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);
     }
 
     @Test
@@ -118,11 +118,11 @@ final class FormatKeeperTest {
         answerAsThisRelease();
         mayRaise = false;
         time.advance(A_WHILE_MS);
-        assertThat(leader.state().format()).isEqualTo(Formats.FIRST);
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
         assertThat(keeper.describe()).contains("raise_format");
         mayRaise = true;
         time.advance(A_WHILE_MS);
-        assertThat(leader.state().format()).isEqualTo(Formats.NEWEST);
+        assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);
     }
 
     private void answerAsThisRelease() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.entry;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.state.AppRecord.AppDropped;
@@ -51,7 +51,7 @@ class NodeStreamsTest extends StreamFixture {
         assertThat(stranger.hello().welcome).isEqualTo(ErrorCode.ERR_CLUSTER_NOT_FOUND);
         assertThat(stranger.closed).isTrue();
         FakeNode future = new FakeNode(3, 1);
-        future.format = Formats.NEWEST + 1;
+        future.format = FormatVersions.NEWEST + 1;
         assertThat(future.hello().welcome).isEqualTo(ErrorCode.ERR_INVALID_VERSION);
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.testing.VirtualTime;
@@ -139,7 +139,7 @@ abstract class StreamFixture {
         final List<ReplicaOnDisk> onDisk = new ArrayList<>();
         final Map<Gpid, PartitionDirective> directives = new TreeMap<>();
         String clusterId = "";
-        int format = Formats.FIRST;
+        int format = FormatVersions.FIRST;
         int newestFormat;
         int clusterFormat;
         String hint = "";

@@ -14,7 +14,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.time.ZoneId;
 import java.util.List;
@@ -145,7 +145,7 @@ class JournalEntryTest {
 
     @Test
     void aNewerFormatIsRefusedByName() {
-        int newer = Formats.NEWEST + 1;
+        int newer = FormatVersions.NEWEST + 1;
         assertThatThrownBy(() -> JournalEntry.fromBytes(
                         ("{\"format\":" + newer + ",\"term\":1,\"batch\":1,\"records\":[{\"record\":\"who_knows\"}]}")
                                 .getBytes(UTF_8)))

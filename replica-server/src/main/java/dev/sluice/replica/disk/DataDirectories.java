@@ -1,6 +1,6 @@
 package dev.sluice.replica.disk;
 
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +31,7 @@ public final class DataDirectories {
     private final int availablePercentMin;
     private final OpenFiles openFiles;
     private final List<DataDirectory> usable;
-    private final Map<DataDirectory, DiskLedger> ledgers = new ConcurrentHashMap<>();
+    private final Map<DataDirectory, DiskSpaceReservations> ledgers = new ConcurrentHashMap<>();
     private final Map<DataDirectory, WriteRoom> rooms = new ConcurrentHashMap<>();
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
@@ -177,10 +177,10 @@ public final class DataDirectories {
     }
 
     /** Returns the space reservations of downloads and learning on the path's disk. */
-    public DiskLedger ledger(Path path) {
+    public DiskSpaceReservations ledger(Path path) {
         DataDirectory directory = of(path);
         return ledgers.computeIfAbsent(
-                directory, each -> new DiskLedger(each.toString(), () -> files.usableBytes(each.path())));
+                directory, each -> new DiskSpaceReservations(each.toString(), () -> files.usableBytes(each.path())));
     }
 
     /** Marks the path's disk as failed after an I/O error, until {@link #check} finds it writable. Blocks on the first error. */

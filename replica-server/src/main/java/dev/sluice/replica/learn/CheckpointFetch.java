@@ -2,7 +2,7 @@ package dev.sluice.replica.learn;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.EventLoop;
@@ -59,7 +59,7 @@ public final class CheckpointFetch {
     /** Reserves disk space for a directory. Throws, with the sizes in the message, if there is not enough. */
     @FunctionalInterface
     public interface Room {
-        DiskLedger.Claim reserve(Path into, long bytes) throws IOException;
+        DiskSpaceReservations.Claim reserve(Path into, long bytes) throws IOException;
     }
 
     /**

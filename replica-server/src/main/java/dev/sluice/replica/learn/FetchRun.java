@@ -3,7 +3,7 @@ package dev.sluice.replica.learn;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
@@ -43,7 +43,7 @@ final class FetchRun {
     private final BooleanSupplier stop;
     private final CompletableFuture<CheckpointFetch.Fetched> done = new CompletableFuture<>();
     private int next;
-    private DiskLedger.@Nullable Claim claim;
+    private DiskSpaceReservations.@Nullable Claim claim;
     private FileSystem.@Nullable File part;
     private long offset;
     private int failures;
@@ -266,21 +266,21 @@ final class FetchRun {
     }
 
     private void written(long more) {
-        DiskLedger.Claim mine = claim;
+        DiskSpaceReservations.Claim mine = claim;
         if (mine != null) {
             mine.written(more);
         }
     }
 
     private void deleted(long again) {
-        DiskLedger.Claim mine = claim;
+        DiskSpaceReservations.Claim mine = claim;
         if (mine != null) {
             mine.deleted(again);
         }
     }
 
     private void release() {
-        DiskLedger.Claim mine = claim;
+        DiskSpaceReservations.Claim mine = claim;
         claim = null;
         if (mine != null) {
             mine.release();

@@ -12,7 +12,7 @@ import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.fault.FaultPoints;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.Clock;
@@ -68,7 +68,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
      */
     public record World(
             FileSystem files,
-            Function<Path, DiskLedger> disks,
+            Function<Path, DiskSpaceReservations> disks,
             BlockStores stores,
             Repacker repacker,
             Clock clock,
@@ -207,7 +207,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     }
 
     /** Returns the space reservations for the path's disk. */
-    DiskLedger ledger(Path path) {
+    DiskSpaceReservations ledger(Path path) {
         return world.disks.apply(path);
     }
 

@@ -6,7 +6,7 @@ import dev.sluice.bulkload.load.member.StagingRules;
 import dev.sluice.bulkload.transfer.StagingDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +46,7 @@ record Repacking(NodeLoads node, String where, StagingRules rules) {
         node.files().deleteTree(directory.repacked());
         node.files().createDirectories(directory.repacked());
         node.files().syncDirectory(directory.path());
-        DiskLedger.Claim claim;
+        DiskSpaceReservations.Claim claim;
         try {
             claim = node.downloader().reserve(directory.repacked(), manifest.totalBytes());
         } catch (SourceException e) {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.replica.disk.ChecksummedJson;
 import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class NodeIdentity {
         String clusterId = "";
         Path clusterFoundIn = null;
         long last = 0;
-        int format = Formats.FIRST;
+        int format = FormatVersions.FIRST;
         Map<Path, String> directories = new LinkedHashMap<>();
         Set<String> known = new TreeSet<>();
         List<Path> damaged = new ArrayList<>();
@@ -203,12 +203,12 @@ public final class NodeIdentity {
             return null;
         }
         try {
-            JsonNode json = ChecksummedJson.read(files, path, Formats.NEWEST);
+            JsonNode json = ChecksummedJson.read(files, path, FormatVersions.NEWEST);
             int version = json.path("format_version").asInt();
-            if (version > Formats.NEWEST) {
-                throw new NewerFormatException(path + ": format version", version, Formats.NEWEST);
+            if (version > FormatVersions.NEWEST) {
+                throw new NewerFormatException(path + ": format version", version, FormatVersions.NEWEST);
             }
-            if (version < Formats.FIRST) {
+            if (version < FormatVersions.FIRST) {
                 throw new CorruptFileException(path, "format version " + version);
             }
             return json;

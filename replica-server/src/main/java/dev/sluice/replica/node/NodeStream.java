@@ -4,9 +4,9 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.InternalRpcs;
-import dev.sluice.common.rpc.MetaServers;
+import dev.sluice.common.rpc.MetaLeaderDiscovery;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcStream;
@@ -232,7 +232,7 @@ public final class NodeStream implements AutoCloseable {
         stream = opened;
         NodeHello hello = new NodeHello(
                         identity.format(), identity.clusterId(), Wire.address(self), identity.incarnation(), replicas)
-                .setNewestFormat(Formats.NEWEST);
+                .setNewestFormat(FormatVersions.NEWEST);
         opened.send(new NodeStreamUp().setHello(hello));
         long waitMs = welcomeMsMax;
         loop.schedule(waitMs, () -> {
@@ -250,7 +250,7 @@ public final class NodeStream implements AutoCloseable {
                         leader, AdminRpcs.CLUSTER_INFO, RequestHeader.toServer(ANSWER_MS), new ClusterInfoRequest())
                 .whenComplete((answer, failure) -> loop.execute(() -> {
                     if (answer != null) {
-                        metas = MetaServers.learned(answer, metas);
+                        metas = MetaLeaderDiscovery.learned(answer, metas);
                     } else {
                         LOG.debug("{} does not say who is in the meta group", leader, failure);
                     }

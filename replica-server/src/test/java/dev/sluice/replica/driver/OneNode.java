@@ -6,7 +6,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.file.testing.DiskFaults;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
@@ -157,7 +157,7 @@ public final class OneNode implements Replicas.Listener {
         ReplicaServices services = new ReplicaServices(
                 SELF,
                 time.wallMs(),
-                () -> Formats.NEWEST,
+                () -> FormatVersions.NEWEST,
                 agreedClock,
                 files,
                 disks,

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
@@ -42,7 +42,7 @@ class CheckpointFetchTest {
 
     private final VirtualTime time = new VirtualTime();
     private final CrashableFileSystem files = new CrashableFileSystem();
-    private final DiskLedger ledger = DiskLedger.of(files, Path.of("/replica"));
+    private final DiskSpaceReservations ledger = DiskSpaceReservations.of(files, Path.of("/replica"));
     private final FakePrimary primary = new FakePrimary();
     private final List<Integer> throttled = new ArrayList<>();
     private final CheckpointFetch fetch = new CheckpointFetch(

@@ -7,10 +7,10 @@ import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
@@ -236,7 +236,7 @@ public final class ReplicasTest {
         return new ReplicaServices(
                 SELF,
                 1,
-                () -> Formats.NEWEST,
+                () -> FormatVersions.NEWEST,
                 confirmed(clock),
                 files,
                 disks(files),
@@ -252,7 +252,7 @@ public final class ReplicasTest {
                 new CheckpointFetch(
                         new NoNetwork(),
                         files,
-                        (into, bytes) -> DiskLedger.of(files, into).reserve(into, bytes, 0),
+                        (into, bytes) -> DiskSpaceReservations.of(files, into).reserve(into, bytes, 0),
                         Throttle.NONE,
                         new VirtualTime(),
                         maintenance,

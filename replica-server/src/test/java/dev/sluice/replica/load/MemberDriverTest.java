@@ -17,7 +17,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.fault.FaultPoints;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.metrics.Metrics;
@@ -61,7 +61,7 @@ final class MemberDriverTest {
 
     private final VirtualTime time = new VirtualTime();
     private final CrashableFileSystem files = new CrashableFileSystem();
-    private final DiskLedger ledger = DiskLedger.of(files, DIRECTORY);
+    private final DiskSpaceReservations ledger = DiskSpaceReservations.of(files, DIRECTORY);
     private final Host host = new Host();
 
     /**

@@ -25,7 +25,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.fault.FaultPoints;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
@@ -97,7 +97,8 @@ final class WorkTest {
         Manifest manifest = storeFileSet();
         CrashableFileSystem files = new CrashableFileSystem();
         files.createDirectories(DIRECTORY);
-        DiskLedger ledger = new DiskLedger("data:/replica", () -> 100 + DownloadOptions.DEFAULTS.reserveBytes());
+        DiskSpaceReservations ledger =
+                new DiskSpaceReservations("data:/replica", () -> 100 + DownloadOptions.DEFAULTS.reserveBytes());
         Path other = Path.of("/replica/2.0/load/8");
         ledger.reserve(other, 98, 0);
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
@@ -170,10 +171,11 @@ final class WorkTest {
     }
 
     private static NodeLoads.World world(FileSystem files, BlockStores stores) {
-        return world(files, path -> DiskLedger.of(files, path), stores);
+        return world(files, path -> DiskSpaceReservations.of(files, path), stores);
     }
 
-    private static NodeLoads.World world(FileSystem files, Function<Path, DiskLedger> disks, BlockStores stores) {
+    private static NodeLoads.World world(
+            FileSystem files, Function<Path, DiskSpaceReservations> disks, BlockStores stores) {
         SystemClock clock = new SystemClock();
         Config config = Config.of(ReplicaOptions.schema());
         return new NodeLoads.World(

@@ -14,7 +14,7 @@ import dev.sluice.bulkload.transfer.StagingDirectory;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ public abstract class FaultyDownloadContract {
         DownloadOutcome outcome;
         try (Downloader downloader = new Downloader(
                 files,
-                path -> DiskLedger.of(files, scratch),
+                path -> DiskSpaceReservations.of(files, scratch),
                 TransferThrottle.unlimited(clock),
                 clock,
                 DownloadOptions.DEFAULTS)) {

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.build.Columns;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ record ColumnPlaces(int hashKey, int sortKey, int value, int ttl) {
         }
         if (count < 2 || count > 4) {
             throw new IOException("the input has "
-                    + Count.of(count, "column")
+                    + CountFormat.of(count, "column")
                     + " and nothing says which is the hash key and which the value: give their numbers, as"
                     + " --hash-key=1 --value=2");
         }
@@ -72,7 +72,7 @@ record ColumnPlaces(int hashKey, int sortKey, int value, int ttl) {
                 : "named " + shown(names) + ". If another column is meant, say " + option
                         + "=<column>; if this is a row and no header, --no-header";
         throw new IOException("the input has no column " + column + " for the " + role + ": it has "
-                + Count.of(count, "column") + ", " + found);
+                + CountFormat.of(count, "column") + ", " + found);
     }
 
     /** Prefers an exact match, then one that ignores case and separators: {@code Hash Key} for {@code hash_key}. */

@@ -10,7 +10,7 @@ import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.ValueFile;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ final class DelimitedRows implements BlockSource {
             requireNoOpenQuote(reader, known);
             throw new BadRowException(
                     line(),
-                    Count.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                    CountFormat.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
                             + " as in the first row" + reader.extent() + adviceOnQuotes(reader));
         }
         followQuote(reader);
@@ -207,7 +207,7 @@ final class DelimitedRows implements BlockSource {
             in.requireUndamaged();
             throw new IOException(in.name() + ": line " + openQuoteLine
                     + ": the last column begins with a double quote that is not closed there, and line " + line()
-                    + " has " + Count.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                    + " has " + CountFormat.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
                     + ": say --quotes if quotes are around fields, which may have several lines then, or --no-quotes if"
                     + " they are text");
         }

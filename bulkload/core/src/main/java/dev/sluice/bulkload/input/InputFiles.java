@@ -8,7 +8,7 @@ import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -35,7 +35,8 @@ final class InputFiles implements BlockSource {
         String name() {
             return given.equals(RowReaders.STANDARD_INPUT)
                     ? "standard input"
-                    : pieces.get(0) + (pieces.size() == 1 ? "" : " and " + Count.of(pieces.size() - 1, "more piece"));
+                    : pieces.get(0)
+                            + (pieces.size() == 1 ? "" : " and " + CountFormat.of(pieces.size() - 1, "more piece"));
         }
     }
 

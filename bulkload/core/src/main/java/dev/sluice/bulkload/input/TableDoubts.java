@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.build.ReadOptions;
-import dev.sluice.common.view.Count;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -159,7 +159,7 @@ final class TableDoubts {
             if (other != ',' && isTableWithCommas(rows)) {
                 int count = rows.get(0).fields().size();
                 throw new IOException(name + ": line " + rows.get(0).line() + ": has "
-                        + Count.of(found.columnCount(), "column") + " with ',' between them, or " + count
+                        + CountFormat.of(found.columnCount(), "column") + " with ',' between them, or " + count
                         + " with '"
                         + TableHead.shown(other) + "' and commas within them: say --delimiter='"
                         + TableHead.shown(other)

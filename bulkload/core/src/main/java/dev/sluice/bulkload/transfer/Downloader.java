@@ -8,7 +8,7 @@ import dev.sluice.bulkload.work.KeyedThreads;
 import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskFullException;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class Downloader implements AutoCloseable {
 
     private final Set<Download> running = ConcurrentHashMap.newKeySet();
     final FileSystem files;
-    final Function<Path, DiskLedger> disks;
+    final Function<Path, DiskSpaceReservations> disks;
     final TransferThrottle throttle;
     final Clock clock;
     final DownloadOptions options;
@@ -61,7 +61,7 @@ public final class Downloader implements AutoCloseable {
     /** Creates a downloader with its own threads. {@code disks} maps a path to the ledger of its disk. */
     public Downloader(
             FileSystem files,
-            Function<Path, DiskLedger> disks,
+            Function<Path, DiskSpaceReservations> disks,
             TransferThrottle throttle,
             Clock clock,
             DownloadOptions options) {
@@ -70,7 +70,7 @@ public final class Downloader implements AutoCloseable {
 
     private Downloader(
             FileSystem files,
-            Function<Path, DiskLedger> disks,
+            Function<Path, DiskSpaceReservations> disks,
             TransferThrottle throttle,
             Clock clock,
             DownloadOptions options,
@@ -91,7 +91,7 @@ public final class Downloader implements AutoCloseable {
      */
     public Downloader(
             FileSystem files,
-            Function<Path, DiskLedger> disks,
+            Function<Path, DiskSpaceReservations> disks,
             TransferThrottle throttle,
             Clock clock,
             DownloadOptions options,
@@ -102,7 +102,7 @@ public final class Downloader implements AutoCloseable {
 
     private Downloader(
             FileSystem files,
-            Function<Path, DiskLedger> disks,
+            Function<Path, DiskSpaceReservations> disks,
             TransferThrottle throttle,
             Clock clock,
             DownloadOptions options,
@@ -187,7 +187,7 @@ public final class Downloader implements AutoCloseable {
      *
      * @param holder the directory to which the bytes will be written
      */
-    public DiskLedger.Claim reserve(Path holder, long bytes) throws IOException, SourceException {
+    public DiskSpaceReservations.Claim reserve(Path holder, long bytes) throws IOException, SourceException {
         try {
             return disks.apply(holder).reserve(holder, bytes, options.reserveBytes());
         } catch (DiskFullException e) {

@@ -9,7 +9,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.work.Turns;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,7 +57,7 @@ final class FileDownload {
     private final StagedCopy copy;
     private final StagingDirectory directory;
     private final SstFile file;
-    private final DiskLedger.Claim claim;
+    private final DiskSpaceReservations.Claim claim;
     private final StopSignal stop;
     private final ProgressMeter meter;
     /** False if the manifest's CRC32C suffices on this replica, or if the manifest has no MD5. */
@@ -76,7 +76,7 @@ final class FileDownload {
             Relay relay,
             StagedCopy copy,
             SstFile file,
-            DiskLedger.Claim claim,
+            DiskSpaceReservations.Claim claim,
             StopSignal stop,
             ProgressMeter meter,
             boolean isMd5Later) {

@@ -8,7 +8,7 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public final class PartitionCopies implements AutoCloseable {
         this.source = source;
         this.files = files;
         this.directory = directory;
-        DiskLedger ledger = DiskLedger.of(files, directory);
+        DiskSpaceReservations ledger = DiskSpaceReservations.of(files, directory);
         this.downloader = new Downloader(files, path -> ledger, throttle, clock, DownloadOptions.DEFAULTS);
     }
 

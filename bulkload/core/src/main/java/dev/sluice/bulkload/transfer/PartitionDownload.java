@@ -6,7 +6,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +72,7 @@ final class PartitionDownload implements Download {
     void run() {
         try {
             findMissing();
-            DiskLedger.Claim claim = reserve();
+            DiskSpaceReservations.Claim claim = reserve();
             List<CompletableFuture<Void>> others = new ArrayList<>();
             int workers = Math.min(downloader.options.filesPerReplica(), missing.size());
             for (int i = 1; i < workers; i++) {
@@ -125,11 +125,11 @@ final class PartitionDownload implements Download {
     }
 
     /** The reservation survives a stop, because the download will resume. It is released when the files are deleted. */
-    private DiskLedger.Claim reserve() throws IOException, SourceException {
+    private DiskSpaceReservations.Claim reserve() throws IOException, SourceException {
         return downloader.reserve(directory.path(), directory.missingBytes(manifest));
     }
 
-    private void fetchUntilNoneIsMissing(DiskLedger.Claim claim) {
+    private void fetchUntilNoneIsMissing(DiskSpaceReservations.Claim claim) {
         SstFile file;
         while (!stop.isStopped() && (file = missing.poll()) != null) {
             try {

@@ -7,7 +7,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.time.SystemClock;
@@ -81,7 +81,7 @@ class CrashedDownloadTest {
         SystemClock clock = new SystemClock();
         try (Downloader downloader = new Downloader(
                 files,
-                path -> DiskLedger.of(files, path),
+                path -> DiskSpaceReservations.of(files, path),
                 TransferThrottle.unlimited(clock),
                 clock,
                 new DownloadOptions(4096, 2, 2, 2, 0, 0, 0, false, 1000))) {

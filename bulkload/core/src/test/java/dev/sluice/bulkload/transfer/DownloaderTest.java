@@ -14,7 +14,7 @@ import dev.sluice.bulkload.store.PatientStore;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.common.ErrorCode;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ class DownloaderTest {
     private final List<SstFile> listed = new ArrayList<>();
     private final List<DownloadProgress> heard = Collections.synchronizedList(new ArrayList<>());
     /** The ledger of a disk whose free space never changes. */
-    private final DiskLedger ledger = new DiskLedger("disk", () -> DISK_BYTES);
+    private final DiskSpaceReservations ledger = new DiskSpaceReservations("disk", () -> DISK_BYTES);
 
     private Downloader downloader = downloader(0);
 

@@ -9,7 +9,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ class KilledDownloadTest {
         LocalFileSystem files = new LocalFileSystem();
         try (Downloader downloader = new Downloader(
                 files,
-                path -> DiskLedger.of(files, path),
+                path -> DiskSpaceReservations.of(files, path),
                 TransferThrottle.unlimited(clock),
                 clock,
                 DownloadOptions.DEFAULTS)) {
@@ -102,7 +102,7 @@ class KilledDownloadTest {
             Manifest manifest = Manifest.parse("manifest", Files.readAllBytes(directory.resolve("manifest")));
             try (Downloader downloader = new Downloader(
                     files,
-                    path -> DiskLedger.of(files, path),
+                    path -> DiskSpaceReservations.of(files, path),
                     new TransferThrottle(16L * 1024 * 1024, clock),
                     clock,
                     DownloadOptions.DEFAULTS)) {

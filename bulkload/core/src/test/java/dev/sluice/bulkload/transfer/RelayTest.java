@@ -10,7 +10,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import java.io.IOException;
@@ -148,7 +148,7 @@ class RelayTest {
     private final class Member {
         private final HostPort self;
         private final TransferThrottle throttle = TransferThrottle.unlimited(new SystemClock());
-        private final DiskLedger ledger = new DiskLedger("disk", () -> 1L << 40);
+        private final DiskSpaceReservations ledger = new DiskSpaceReservations("disk", () -> 1L << 40);
         private final Downloader downloader = new Downloader(
                 files,
                 path -> ledger,

@@ -22,7 +22,7 @@ import dev.sluice.bulkload.transfer.DownloadOutcome;
 import dev.sluice.bulkload.transfer.Downloader;
 import dev.sluice.bulkload.transfer.StagingDirectory;
 import dev.sluice.bulkload.transfer.TransferThrottle;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import java.io.InputStream;
@@ -347,7 +347,7 @@ class S3BlockStoreServerTest {
         TransferThrottle throttle = new TransferThrottle(4 * 1024 * 1024, new SystemClock());
         try (Downloader downloader = new Downloader(
                 files,
-                path -> DiskLedger.of(files, path),
+                path -> DiskSpaceReservations.of(files, path),
                 throttle,
                 new SystemClock(),
                 new DownloadOptions(1024 * 1024, 4, 2, 40, 50, 500, 0, false, 0))) {

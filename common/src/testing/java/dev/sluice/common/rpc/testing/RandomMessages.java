@@ -1,10 +1,10 @@
 package dev.sluice.common.rpc.testing;
 
-import dev.sluice.common.rpc.AbsentRpcs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireAddress;
 import java.lang.reflect.Field;
@@ -44,8 +44,8 @@ public final class RandomMessages {
 
     /** Returns every public RPC: those of the client protocol, including unsupported ones, and the internal ones. */
     public static List<Rpc<?, ?>> allRpcs() {
-        List<Rpc<?, ?>> rpcs = new ArrayList<>(AbsentRpcs.WITH_HINT);
-        for (Class<?> table : List.of(DataRpcs.class, AdminRpcs.class, AbsentRpcs.class, InternalRpcs.class)) {
+        List<Rpc<?, ?>> rpcs = new ArrayList<>(UnsupportedRpcs.WITH_HINT);
+        for (Class<?> table : List.of(DataRpcs.class, AdminRpcs.class, UnsupportedRpcs.class, InternalRpcs.class)) {
             for (var field : table.getDeclaredFields()) {
                 if (Modifier.isStatic(field.getModifiers())
                         && Modifier.isPublic(field.getModifiers())

@@ -1,7 +1,7 @@
 package dev.sluice.replica.epoch.stored;
 
 import dev.sluice.common.Gpid;
-import dev.sluice.common.file.DiskLedger;
+import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.disk.WriteRoom;
 import dev.sluice.replica.engine.Engine;
@@ -28,7 +28,7 @@ final class CopyEngine {
     /** The engine is closed, but a scan may still use it. */
     private boolean isClosing;
 
-    private DiskLedger.@Nullable Claim claim;
+    private DiskSpaceReservations.@Nullable Claim claim;
 
     CopyEngine(StorageServices services, Path path, long epoch) {
         this.services = services;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Formats;
+import dev.sluice.common.rpc.FormatVersions;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,7 +23,7 @@ public sealed interface LoadChange {
 
     /** The format version that introduced this change type. */
     default int since() {
-        return Formats.FIRST;
+        return FormatVersions.FIRST;
     }
 
     /** Pins the manifests of all partitions, by partition index. */

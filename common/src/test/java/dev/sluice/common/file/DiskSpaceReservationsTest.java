@@ -13,16 +13,16 @@ import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class DiskLedgerTest {
+class DiskSpaceReservationsTest {
     private static final Path A = Path.of("/data/1.0/load/7");
     private static final Path B = Path.of("/data/2.3/load/9");
 
     private long free = 100;
-    private final DiskLedger ledger = new DiskLedger("data:/data", () -> free);
+    private final DiskSpaceReservations ledger = new DiskSpaceReservations("data:/data", () -> free);
 
     @Test
     void ofTwoThatCompeteForTheLastBytesOneGetsThem() throws IOException {
-        DiskLedger.Claim first = ledger.reserve(A, 60, 0);
+        DiskSpaceReservations.Claim first = ledger.reserve(A, 60, 0);
         assertThatThrownBy(() -> ledger.reserve(B, 60, 0))
                 .isInstanceOf(DiskFullException.class)
                 .hasMessage("needs 60 bytes, disk data:/data has 100 free of which 60 are reserved");
@@ -35,7 +35,7 @@ class DiskLedgerTest {
 
     @Test
     void whatIsWrittenIsNotCountedTwice() throws IOException {
-        DiskLedger.Claim first = ledger.reserve(A, 60, 0);
+        DiskSpaceReservations.Claim first = ledger.reserve(A, 60, 0);
         free -= 50;
         first.written(50);
         ledger.reserve(B, 40, 0);
@@ -73,7 +73,7 @@ class DiskLedgerTest {
 
     @Test
     void whoeverReservedBeforeInTheSamePlaceTakesNothingFromItsSuccessor() throws IOException {
-        DiskLedger.Claim outdated = ledger.reserve(A, 10, 0);
+        DiskSpaceReservations.Claim outdated = ledger.reserve(A, 10, 0);
         ledger.reserve(A, 20, 0);
         outdated.written(5);
         assertThat(ledger.reservedBytes()).isEqualTo(20);
@@ -101,7 +101,7 @@ class DiskLedgerTest {
 
     @Test
     void whatIsCleanedUpIsGivenBackAndWhoeverComesLateChangesNothing() throws IOException {
-        DiskLedger.Claim late = ledger.reserve(A, 60, 0);
+        DiskSpaceReservations.Claim late = ledger.reserve(A, 60, 0);
         ledger.restore(B, 30);
         ledger.releaseBelow(Path.of("/data/1.0"));
         late.written(10);
@@ -138,7 +138,7 @@ class DiskLedgerTest {
         private final Path holder;
         private long onDisk;
         private long left;
-        private DiskLedger.@Nullable Claim claim;
+        private DiskSpaceReservations.@Nullable Claim claim;
 
         private Writer(Path holder) {
             this.holder = holder;

@@ -10,8 +10,8 @@ import java.util.Map;
  * @param id for example {@code replica@2.0}
  * @param attributes the labels by which tools filter entities
  */
-public record Entity(String type, String id, Map<String, String> attributes, List<Figure> figures) {
-    public Entity {
+public record MetricEntity(String type, String id, Map<String, String> attributes, List<Figure> figures) {
+    public MetricEntity {
         attributes = Map.copyOf(attributes);
         figures = List.copyOf(figures);
     }

@@ -16,7 +16,7 @@ import org.apache.thrift.TBase;
  * The task codes of Pegasus features that Sluice does not support: partition split and duplication. Request bodies are ignored; replies
  * have the types that clients expect.
  */
-public final class AbsentRpcs {
+public final class UnsupportedRpcs {
     /** The RPCs whose reply is only an error code and a hint. */
     public static final List<Rpc<AbsentServiceRequest, AbsentServiceResponse>> WITH_HINT = Stream.of(
                     "RPC_CM_START_PARTITION_SPLIT", "RPC_CM_CONTROL_PARTITION_SPLIT")
@@ -38,7 +38,7 @@ public final class AbsentRpcs {
     public static final Rpc<AbsentServiceRequest, ListDuplicationResponse> LIST_DUPLICATION =
             rpc("RPC_CM_LIST_DUPLICATION", ListDuplicationResponse::new);
 
-    private AbsentRpcs() {}
+    private UnsupportedRpcs() {}
 
     private static <R extends TBase<?, ?>> Rpc<AbsentServiceRequest, R> rpc(String code, Supplier<R> newReply) {
         return new Rpc<>(code, AbsentServiceRequest::new, newReply);

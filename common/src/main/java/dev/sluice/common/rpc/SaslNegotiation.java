@@ -13,7 +13,7 @@ import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
 /** The server side of one connection's SASL authentication. Any invalid step fails it permanently. */
-final class Negotiation {
+final class SaslNegotiation {
     private static final byte[] NOTHING = new byte[0];
 
     private final Kerberos kerberos;
@@ -24,7 +24,7 @@ final class Negotiation {
     private String failure = "";
 
     /** @param taken matches the reserved names that a client cannot authenticate as */
-    Negotiation(Kerberos kerberos, Predicate<String> taken) {
+    SaslNegotiation(Kerberos kerberos, Predicate<String> taken) {
         this.kerberos = kerberos;
         this.taken = taken;
     }

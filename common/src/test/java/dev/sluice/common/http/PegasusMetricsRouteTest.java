@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.metrics.Entity;
-import dev.sluice.common.metrics.Entity.Figure;
-import dev.sluice.common.metrics.EntitySource;
+import dev.sluice.common.metrics.MetricEntity;
+import dev.sluice.common.metrics.MetricEntity.Figure;
+import dev.sluice.common.metrics.MetricEntitySource;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.testing.VirtualTime;
 import java.util.List;
@@ -19,16 +19,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the filters and the JSON format of {@code /metrics}. */
-class EntityRouteTest {
+class PegasusMetricsRouteTest {
     private final Metrics metrics = new Metrics();
-    private final EntityRoute route = new EntityRoute(
-            new EntityRoute.Server(() -> "c1", "replica", new HostPort("10.0.0.1", 34801)), metrics, new VirtualTime());
+    private final PegasusMetricsRoute route = new PegasusMetricsRoute(
+            new PegasusMetricsRoute.Server(() -> "c1", "replica", new HostPort("10.0.0.1", 34801)),
+            metrics,
+            new VirtualTime());
 
     @BeforeEach
     void describe() {
-        metrics.describeWith(new EntitySource() {
+        metrics.describeWith(new MetricEntitySource() {
             @Override
-            public List<Entity> entities() {
+            public List<MetricEntity> entities() {
                 return List.of(replica(2, 0), replica(2, 1), replica(3, 0));
             }
 
@@ -93,7 +95,7 @@ class EntityRouteTest {
                 "types=replica&since=5      | unknown parameter 'since': expected one of attributes, detail, ids, metrics, types, with_metric_fields",
             })
     void whatCannotBeReadIsExplained(String query, String message) {
-        HttpAnswer answer = route.answer(HttpQuery.parse(false, "/metrics?" + query, ""));
+        RouteResponse answer = route.answer(HttpQuery.parse(false, "/metrics?" + query, ""));
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.body()).isEqualTo("{\"error_message\":\"" + message + "\"}\n");
     }
@@ -104,8 +106,8 @@ class EntityRouteTest {
                         .body());
     }
 
-    private static Entity replica(int app, int partition) {
-        return new Entity(
+    private static MetricEntity replica(int app, int partition) {
+        return new MetricEntity(
                 "replica",
                 "replica@" + app + "." + partition,
                 Map.of("table_id", Integer.toString(app), "partition_id", Integer.toString(partition)),

@@ -1,8 +1,8 @@
 package dev.sluice.common.http;
 
 import dev.sluice.common.HostPort;
-import dev.sluice.common.metrics.Entity;
-import dev.sluice.common.metrics.Entity.Figure;
+import dev.sluice.common.metrics.MetricEntity;
+import dev.sluice.common.metrics.MetricEntity.Figure;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.Clock;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** Serves {@code /metrics} in the filtered JSON format that Pegasus' tools expect. */
-public final class EntityRoute {
+public final class PegasusMetricsRoute {
     private static final String FIELDS = "with_metric_fields";
     private static final String TYPES = "types";
     private static final String IDS = "ids";
@@ -36,7 +36,7 @@ public final class EntityRoute {
      */
     public record Server(Supplier<String> cluster, String role, HostPort address) {}
 
-    public EntityRoute(Server server, Metrics metrics, Clock clock) {
+    public PegasusMetricsRoute(Server server, Metrics metrics, Clock clock) {
         this.server = server;
         this.metrics = metrics;
         this.clock = clock;
@@ -76,7 +76,7 @@ public final class EntityRoute {
         }
 
         /** True if the entity passes the filters. One matching attribute is enough. */
-        boolean has(Entity entity) {
+        boolean has(MetricEntity entity) {
             boolean hasAttribute = attributes.isEmpty();
             for (int i = 0; i < attributes.size(); i += 2) {
                 hasAttribute |= attributes.get(i + 1).equals(entity.attributes().get(attributes.get(i)));
@@ -94,13 +94,13 @@ public final class EntityRoute {
         return query.parameters().keySet().stream().anyMatch(PARAMETERS::contains);
     }
 
-    HttpAnswer answer(HttpQuery query) {
+    RouteResponse answer(HttpQuery query) {
         Wanted wanted;
         try {
             wanted = Wanted.of(query.parameters());
         } catch (IllegalArgumentException e) {
-            HttpAnswer told = HttpAnswer.json(Map.of("error_message", String.valueOf(e.getMessage())));
-            return new HttpAnswer(400, told.contentType(), told.body(), told.headers());
+            RouteResponse told = RouteResponse.json(Map.of("error_message", String.valueOf(e.getMessage())));
+            return new RouteResponse(400, told.contentType(), told.body(), told.headers());
         }
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("cluster", server.cluster().get());
@@ -115,10 +115,10 @@ public final class EntityRoute {
                         .map(entity -> describe(entity, wanted))
                         .filter(entity -> !List.of().equals(entity.get(METRICS)))
                         .toList());
-        return HttpAnswer.json(all);
+        return RouteResponse.json(all);
     }
 
-    private static Map<String, Object> describe(Entity entity, Wanted wanted) {
+    private static Map<String, Object> describe(MetricEntity entity, Wanted wanted) {
         List<Map<String, Object>> figures = new ArrayList<>();
         for (Figure figure : entity.figures()) {
             Map<String, Object> fields = describe(figure);

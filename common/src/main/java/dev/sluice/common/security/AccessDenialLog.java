@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts denied requests and logs at most one per second, so that a client cannot flood the log. */
-public final class Denials {
-    private static final Logger LOG = LoggerFactory.getLogger(Denials.class);
+public final class AccessDenialLog {
+    private static final Logger LOG = LoggerFactory.getLogger(AccessDenialLog.class);
     private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongAdder count = new LongAdder();

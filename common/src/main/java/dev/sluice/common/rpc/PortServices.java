@@ -1,6 +1,6 @@
 package dev.sluice.common.rpc;
 
-import dev.sluice.common.security.TlsPort;
+import dev.sluice.common.security.ServerTlsMode;
 import io.netty.channel.ChannelPipeline;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * @param tls whether TLS is accepted or required
  * @param guard authorizes requests; null allows all
  */
-public record Faces(
+public record PortServices(
         @Nullable Consumer<ChannelPipeline> http,
         Function<String, RpcMeter> meters,
-        TlsPort tls,
-        @Nullable Guard guard) {
+        ServerTlsMode tls,
+        @Nullable RpcAuthorizer guard) {
     /** Plaintext RPC without HTTP or metrics. */
-    public static final Faces RPC_ONLY = new Faces(null, taskCode -> RpcMeter.NONE);
+    public static final PortServices RPC_ONLY = new PortServices(null, taskCode -> RpcMeter.NONE);
 
     /** Creates a configuration without TLS or authorization. */
-    public Faces(@Nullable Consumer<ChannelPipeline> http, Function<String, RpcMeter> meters) {
-        this(http, meters, TlsPort.OFF, null);
+    public PortServices(@Nullable Consumer<ChannelPipeline> http, Function<String, RpcMeter> meters) {
+        this(http, meters, ServerTlsMode.OFF, null);
     }
 }

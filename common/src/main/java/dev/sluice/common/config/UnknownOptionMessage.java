@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Builds the error message for an unknown section or option, suggesting the closest option name. */
-final class Unknown {
-    private Unknown() {}
+final class UnknownOptionMessage {
+    private UnknownOptionMessage() {}
 
     static String option(ConfigSchema schema, String section, String name) {
         if (section.isEmpty()) {

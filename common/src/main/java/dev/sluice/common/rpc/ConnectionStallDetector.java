@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * Detects a connection that holds memory without making progress: its client stopped in the middle of a request, or does not read its
  * replies. The server checks once per second, and only while memory is short. Confined to the network thread.
  */
-final class StallWatch {
+final class ConnectionStallDetector {
     /** The user event that makes a connection check itself. */
     static final Object CHECK = new Object();
 

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The client identity of one connection under access control: the certificate's name, unless Kerberos authentication replaces it. */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection, which is handled
-final class Visitor {
-    private final Guard guard;
+final class ConnectionAuthenticator {
+    private final RpcAuthorizer guard;
     private @Nullable String name;
-    private @Nullable Negotiation negotiation;
+    private @Nullable SaslNegotiation negotiation;
 
-    Visitor(Guard guard) {
+    ConnectionAuthenticator(RpcAuthorizer guard) {
         this.guard = guard;
     }
 
@@ -30,7 +30,9 @@ final class Visitor {
         if (!name(ctx).equals(PeerName.NOBODY)) {
             return limits.frameBytesMax();
         }
-        int ofStrangers = guard.rules().nameRequired() ? Strangers.NEGOTIATION_BYTES_MAX : Strangers.FRAME_BYTES_MAX;
+        int ofStrangers = guard.rules().nameRequired()
+                ? UnauthenticatedConnectionLimit.NEGOTIATION_BYTES_MAX
+                : UnauthenticatedConnectionLimit.FRAME_BYTES_MAX;
         return Math.min(limits.frameBytesMax(), ofStrangers);
     }
 
@@ -41,9 +43,9 @@ final class Visitor {
         if (kerberos == null) {
             return false;
         }
-        Negotiation current = negotiation;
+        SaslNegotiation current = negotiation;
         if (current == null) {
-            current = new Negotiation(kerberos, guard.rules()::isNameOfServer);
+            current = new SaslNegotiation(kerberos, guard.rules()::isNameOfServer);
             negotiation = current;
         }
         responder.reply(current.answer(request));
@@ -58,7 +60,7 @@ final class Visitor {
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         } else if (!current.name().equals(PeerName.NOBODY)) {
             name = current.name();
-            Strangers.Watch watch = ctx.pipeline().get(Strangers.Watch.class);
+            UnauthenticatedConnectionLimit.Watch watch = ctx.pipeline().get(UnauthenticatedConnectionLimit.Watch.class);
             if (watch != null) {
                 watch.onNamed();
             }

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Implements the hello handshake between servers, which checks the peer's cluster id and format version. */
-final class HelloDesk {
-    private static final Logger LOG = LoggerFactory.getLogger(HelloDesk.class);
+final class HelloHandshake {
+    private static final Logger LOG = LoggerFactory.getLogger(HelloHandshake.class);
 
     private final Supplier<ServerIdentity> identity;
 
-    HelloDesk(Supplier<ServerIdentity> identity) {
+    HelloHandshake(Supplier<ServerIdentity> identity) {
         this.identity = identity;
     }
 
@@ -27,7 +27,7 @@ final class HelloDesk {
     Hello hello() {
         ServerIdentity own = identity.get();
         return new Hello(own.format(), own.clusterId(), Wire.address(own.address()), own.incarnation())
-                .setNewestFormat(Formats.NEWEST);
+                .setNewestFormat(FormatVersions.NEWEST);
     }
 
     /** True if the peer belongs to this server's cluster. */
@@ -41,10 +41,10 @@ final class HelloDesk {
         Optional<HostPort> from = Wire.find(hello.getSender());
         Refusal refusal = from.isEmpty()
                 ? Refusal.NO_SENDER
-                : refusal(Formats.said(hello.getFormatVersion(), hello.getNewestFormat()), said);
+                : refusal(FormatVersions.said(hello.getFormatVersion(), hello.getNewestFormat()), said);
         responder.reply(
                 new HelloReply(Wire.error(refusal.error()), identity.get().format(), clusterId(), refusal.hint())
-                        .setNewestFormat(Formats.NEWEST));
+                        .setNewestFormat(FormatVersions.NEWEST));
         if (!refusal.error().isOk() || from.isEmpty()) {
             LOG.warn("Hello of {} refused: {}", hello.getSender(), refusal.hint());
             return null;
@@ -60,13 +60,13 @@ final class HelloDesk {
             return new RpcException(error, "hello refused: " + reply.getHint());
         }
         String said = reply.getClusterId() == null ? "" : reply.getClusterId();
-        Refusal refusal = refusal(Formats.said(reply.getFormatVersion(), reply.getNewestFormat()), said);
+        Refusal refusal = refusal(FormatVersions.said(reply.getFormatVersion(), reply.getNewestFormat()), said);
         return refusal.error().isOk() ? null : new RpcException(refusal.error(), refusal.hint());
     }
 
-    private Refusal refusal(Formats formats, String clusterIdSaid) {
+    private Refusal refusal(FormatVersions formats, String clusterIdSaid) {
         ServerIdentity own = identity.get();
-        String unreadable = Formats.writing(own.format()).refusal(formats);
+        String unreadable = FormatVersions.writing(own.format()).refusal(formats);
         if (unreadable != null) {
             return new Refusal(ErrorCode.ERR_VERSION_OUTDATED, unreadable);
         }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class HostNamesTest {
+class HostNameResolverTest {
     private final RpcIo io = RpcIo.start("test", 1);
     private final ExecutorService threads = Executors.newSingleThreadExecutor();
     private final EventLoop loop = io.group().next();
@@ -31,7 +31,7 @@ class HostNamesTest {
     void aNameServerThatDoesNotAnswerHoldsUpNothingElse() throws Exception {
         CountDownLatch answered = new CountDownLatch(1);
         byte[] address = {10, 1, 2, 3};
-        HostNames names = new HostNames(
+        HostNameResolver names = new HostNameResolver(
                 name -> {
                     awaitUninterruptibly(answered);
                     return List.of(InetAddress.getByAddress(name, address));
@@ -48,7 +48,7 @@ class HostNamesTest {
 
     @Test
     void anUnknownNameIsAFailure() throws Exception {
-        HostNames names = new HostNames(
+        HostNameResolver names = new HostNameResolver(
                 name -> {
                     throw new UnknownHostException(name);
                 },
@@ -58,7 +58,7 @@ class HostNamesTest {
     }
 
     /** Resolves on the event loop, as a connection does. */
-    private Future<InetSocketAddress> resolve(HostNames names, String host) throws Exception {
+    private Future<InetSocketAddress> resolve(HostNameResolver names, String host) throws Exception {
         CompletableFuture<Future<InetSocketAddress>> begun = new CompletableFuture<>();
         loop.execute(
                 () -> begun.complete(names.getResolver(loop).resolve(InetSocketAddress.createUnresolved(host, 34801))));

@@ -1,8 +1,8 @@
 package dev.sluice.common.rpc;
 
 import dev.sluice.common.config.Config;
+import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.Denials;
 import dev.sluice.common.security.Kerberos;
 import dev.sluice.common.security.Right;
 import java.util.Map;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param kerberos authenticates clients; null if only certificates are used
  * @param apps looks up the app that a request refers to
  */
-public record Guard(AccessRules rules, @Nullable Kerberos kerberos, Apps apps, Denials denials) {
+public record RpcAuthorizer(AccessRules rules, @Nullable Kerberos kerberos, Apps apps, AccessDenialLog denials) {
     /** Creates the guard from the configuration; null if access control is off. */
-    public static @Nullable Guard of(Config config, AccessRules rules, Apps apps, Denials denials) {
-        return rules.on() ? new Guard(rules, Kerberos.of(config), apps, denials) : null;
+    public static @Nullable RpcAuthorizer of(Config config, AccessRules rules, Apps apps, AccessDenialLog denials) {
+        return rules.on() ? new RpcAuthorizer(rules, Kerberos.of(config), apps, denials) : null;
     }
 
     /** Looks up the envs of apps. Called on network threads, so it must not block. */

@@ -9,25 +9,25 @@ import org.jspecify.annotations.Nullable;
  * @param written the version that it writes, as agreed by its cluster
  * @param newest the newest version that it can read
  */
-public record Formats(int written, int newest) {
+public record FormatVersions(int written, int newest) {
     /** The first release's version. Every release reads it, and a cluster writes it until it agrees on a newer one. */
     public static final int FIRST = 1;
     /** The newest version that this release can read. */
     public static final int NEWEST = internalConstants.FORMAT_VERSION;
 
     /** Returns the versions of a server that runs this release. */
-    public static Formats writing(int written) {
-        return new Formats(written, NEWEST);
+    public static FormatVersions writing(int written) {
+        return new FormatVersions(written, NEWEST);
     }
 
     /** Returns the versions that a peer reported. The first release does not report a newest version. */
-    public static Formats said(int written, int newest) {
-        return new Formats(written, Math.max(written, newest));
+    public static FormatVersions said(int written, int newest) {
+        return new FormatVersions(written, Math.max(written, newest));
     }
 
     /** Explains why the two servers are incompatible and how to fix it; null if they are compatible. */
     @Nullable
-    String refusal(Formats other) {
+    String refusal(FormatVersions other) {
         if (other.written > newest) {
             return "format version " + other.written + " is newer than " + newest
                     + ", the newest known here: upgrade this server first";

@@ -7,13 +7,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Warns at startup if a server is reachable from the network without authentication. */
-public final class Openness {
-    private static final Logger LOG = LoggerFactory.getLogger(Openness.class);
+public final class OpenAccessWarning {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenAccessWarning.class);
 
-    private Openness() {}
+    private OpenAccessWarning() {}
 
     /** Logs the warning if it applies. */
-    public static void warn(HostPort address, TlsPort tls, AccessRules access) {
+    public static void warn(HostPort address, ServerTlsMode tls, AccessRules access) {
         if (isOpen(address.host(), tls, access)) {
             LOG.warn(
                     "Whoever reaches {} may read, write and administer: nobody has to say who he is. See docs/security.md",
@@ -22,7 +22,7 @@ public final class Openness {
     }
 
     /** True if the host is not a loopback address and neither access control nor client certificates are enforced. */
-    static boolean isOpen(String host, TlsPort tls, AccessRules access) {
+    static boolean isOpen(String host, ServerTlsMode tls, AccessRules access) {
         boolean closed = access.on() || (tls.required() && tls.certificateRequired());
         return !closed && !isLoopback(host);
     }

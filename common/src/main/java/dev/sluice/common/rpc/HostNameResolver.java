@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
  * Resolves host names with the system resolver on a separate thread pool, so that a slow DNS server does not block a network thread. IP
  * literals are resolved inline.
  */
-final class HostNames extends AddressResolverGroup<InetSocketAddress> {
-    static final HostNames OF_THE_SYSTEM = new HostNames(name -> List.of(InetAddress.getAllByName(name)), threads());
+final class HostNameResolver extends AddressResolverGroup<InetSocketAddress> {
+    static final HostNameResolver OF_THE_SYSTEM =
+            new HostNameResolver(name -> List.of(InetAddress.getAllByName(name)), threads());
 
     private static final int THREADS_MAX = 4;
 
@@ -33,7 +34,7 @@ final class HostNames extends AddressResolverGroup<InetSocketAddress> {
         List<InetAddress> addresses(String name) throws UnknownHostException;
     }
 
-    HostNames(Lookup lookup, Executor threads) {
+    HostNameResolver(Lookup lookup, Executor threads) {
         this.lookup = lookup;
         this.threads = threads;
     }

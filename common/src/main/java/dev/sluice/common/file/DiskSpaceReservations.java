@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * <p>A holder is the destination directory, and has one claim at a time. Claims are not persisted: after a restart, holders must {@link
  * #restore} theirs before any new reservation. Thread-safe.
  */
-public final class DiskLedger {
+public final class DiskSpaceReservations {
     private final String disk;
     private final FreeSpace free;
     private final Map<Path, Claim> claims = new TreeMap<>();
@@ -24,14 +24,14 @@ public final class DiskLedger {
     }
 
     /** @param disk the disk's name in error messages */
-    public DiskLedger(String disk, FreeSpace free) {
+    public DiskSpaceReservations(String disk, FreeSpace free) {
         this.disk = disk;
         this.free = free;
     }
 
     /** Creates a ledger for the disk that contains the path, named after the path. */
-    public static DiskLedger of(FileSystem files, Path path) {
-        return new DiskLedger(path.toString(), () -> files.usableBytes(path));
+    public static DiskSpaceReservations of(FileSystem files, Path path) {
+        return new DiskSpaceReservations(path.toString(), () -> files.usableBytes(path));
     }
 
     /**
@@ -94,7 +94,7 @@ public final class DiskLedger {
 
         /** Reduces the claim by bytes that are now on disk. */
         public void written(long bytes) {
-            synchronized (DiskLedger.this) {
+            synchronized (DiskSpaceReservations.this) {
                 unwritten = Math.max(0, unwritten - bytes);
             }
         }
@@ -106,7 +106,7 @@ public final class DiskLedger {
 
         /** Releases the rest of the claim. */
         public void release() {
-            synchronized (DiskLedger.this) {
+            synchronized (DiskSpaceReservations.this) {
                 claims.remove(holder, this);
             }
         }

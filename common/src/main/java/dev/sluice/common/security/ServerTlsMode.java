@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
  * @param required whether inbound plaintext connections are closed
  * @param certificateRequired whether TLS clients must present a certificate
  */
-public record TlsPort(@Nullable Tls tls, boolean used, boolean required, boolean certificateRequired) {
+public record ServerTlsMode(@Nullable Tls tls, boolean used, boolean required, boolean certificateRequired) {
     /** Without TLS. */
-    public static final TlsPort OFF = new TlsPort(null, false, false, false);
+    public static final ServerTlsMode OFF = new ServerTlsMode(null, false, false, false);
 
     /** Reads the mode from the {@link SecurityOptions}. Throws {@link ConfigException} if a file cannot be used. */
-    public static TlsPort of(Config config) {
+    public static ServerTlsMode of(Config config) {
         String mode = config.get(SecurityOptions.TLS);
         if (mode.equals("off")) {
             return OFF;
         }
         Tls tls = new Tls(settings(config));
         boolean required = mode.equals("required");
-        return new TlsPort(
+        return new ServerTlsMode(
                 tls, required || mode.equals("used"), required, config.get(SecurityOptions.CERTIFICATE_REQUIRED));
     }
 

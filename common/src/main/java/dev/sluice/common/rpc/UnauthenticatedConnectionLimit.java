@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * they cannot use up the limit.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // closing is handled in channelInactive
-final class Strangers {
-    private static final Logger LOG = LoggerFactory.getLogger(Strangers.class);
+final class UnauthenticatedConnectionLimit {
+    private static final Logger LOG = LoggerFactory.getLogger(UnauthenticatedConnectionLimit.class);
     /** The maximum unauthenticated frame: enough for a write of the default maximum size. */
     static final int FRAME_BYTES_MAX = (1 << 20) + (64 << 10);
     /** The maximum unauthenticated frame when authentication is mandatory. */
@@ -29,7 +29,7 @@ final class Strangers {
     private final int countMax;
     private final AtomicInteger count = new AtomicInteger();
 
-    Strangers(int countMax) {
+    UnauthenticatedConnectionLimit(int countMax) {
         this.countMax = countMax;
     }
 

@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Discovery of the meta group's leader and members, for clients and replica servers. */
-public final class MetaServers {
+public final class MetaLeaderDiscovery {
     private static final String MEMBERS = "meta_servers";
 
-    private MetaServers() {}
+    private MetaLeaderDiscovery() {}
 
     /**
      * Asks all servers for the leader in parallel, so that a dead one causes no delay. Empty if none knows a leader; never fails.
