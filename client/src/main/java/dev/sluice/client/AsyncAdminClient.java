@@ -111,9 +111,9 @@ public final class AsyncAdminClient {
 
     private final AdminCalls calls;
     private final EventLoop loop;
-    private final Pauses pauses;
+    private final RetryScheduler pauses;
 
-    AsyncAdminClient(AdminCalls calls, EventLoop loop, Pauses pauses) {
+    AsyncAdminClient(AdminCalls calls, EventLoop loop, RetryScheduler pauses) {
         this.calls = calls;
         this.loop = loop;
         this.pauses = pauses;
@@ -185,7 +185,7 @@ public final class AsyncAdminClient {
      * @param timeoutMs how long to poll; a request in flight may take longer
      */
     public CompletableFuture<Void> awaitHealthy(String app, int timeoutMs) {
-        return new HealthWait(this, loop, pauses, app, timeoutMs).start();
+        return new AppHealthPoller(this, loop, pauses, app, timeoutMs).start();
     }
 
     /**

@@ -21,10 +21,10 @@ import java.util.function.Supplier;
 final class BatchGet {
     private static final int KEYS_PER_REQUEST_MAX = 1000;
 
-    private final Calls calls;
+    private final TableCalls calls;
     private final List<RowKey> keys;
 
-    BatchGet(Calls calls, List<RowKey> keys) {
+    BatchGet(TableCalls calls, List<RowKey> keys) {
         this.calls = calls;
         this.keys = List.copyOf(keys);
     }
@@ -54,11 +54,11 @@ final class BatchGet {
                         .map(key -> new FullKey(Blob.of(key.hashKey()), Blob.of(key.sortKey())))
                         .toList());
         RowKey first = some.get(0);
-        Target target = Target.ofStoredKey(StoredKey.of(first.hashKey(), first.sortKey()));
+        PartitionTarget target = PartitionTarget.ofStoredKey(StoredKey.of(first.hashKey(), first.sortKey()));
         Supplier<String> what = () -> "batch_get of " + some.size() + " rows, the first of which is "
                 + calls.described(first.hashKey(), first.sortKey());
         return calls.read(DataRpcs.BATCH_GET, request, target, what).thenApply(reply -> {
-            Calls.expectOk(what, reply.getError(), reply.getServer());
+            TableCalls.expectOk(what, reply.getError(), reply.getServer());
             return reply;
         });
     }

@@ -117,7 +117,7 @@ public final class Epochs {
             long requestsLeft,
             int refusals,
             CompletableFuture<Optional<String>> result) {
-        WhenDone.run(askToKeep(table, epoch, untilMs), (reply, failure) -> {
+        FutureCallbacks.run(askToKeep(table, epoch, untilMs), (reply, failure) -> {
             if (reply == null) {
                 if (failure instanceof ClientException known
                         && known.error() == ErrorCode.ERR_TRY_AGAIN

@@ -39,13 +39,13 @@ final class MetaGroup {
 
     private final RpcClient rpc;
     private final EventLoop loop;
-    private final Pauses pauses;
+    private final RetryScheduler pauses;
     private final ClientOptions options;
     private volatile List<HostPort> servers;
     private volatile long learnedMs;
     private volatile HostPort leader;
 
-    MetaGroup(List<HostPort> servers, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
+    MetaGroup(List<HostPort> servers, RpcClient rpc, EventLoop loop, RetryScheduler pauses, ClientOptions options) {
         if (servers.isEmpty()) {
             throw new IllegalArgumentException("the list of meta servers is empty: expected host:port,...");
         }
@@ -84,7 +84,7 @@ final class MetaGroup {
                         found -> new Call<>(what, code, request, errorOf, false, options.adminTimeoutMs()).start());
     }
 
-    private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
+    private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements RetryScheduler.Paused {
         private final String what;
         private final Rpc<Q, R> code;
         private final Q request;
@@ -138,7 +138,7 @@ final class MetaGroup {
             CompletableFuture<R> answer = harmlessTwice
                     ? rpc.call(target, code, header, request, options.silenceMs(), () -> lookElsewhere(target, attempt))
                     : rpc.call(target, code, header, request);
-            WhenDone.run(answer, (reply, failure) -> {
+            FutureCallbacks.run(answer, (reply, failure) -> {
                 if (!end(attempt)) {
                     return;
                 }
@@ -167,12 +167,13 @@ final class MetaGroup {
         private void lookElsewhere(HostPort silent, int attempt) {
             List<HostPort> others =
                     servers.stream().filter(server -> !server.equals(silent)).toList();
-            WhenDone.run(MetaLeaderDiscovery.findLeader(rpc, others, options.attemptTimeoutMs()), (found, failure) -> {
-                if (found != null && found.isPresent() && !found.get().equals(silent) && end(attempt)) {
-                    follow(found.get());
-                    attempt();
-                }
-            });
+            FutureCallbacks.run(
+                    MetaLeaderDiscovery.findLeader(rpc, others, options.attemptTimeoutMs()), (found, failure) -> {
+                        if (found != null && found.isPresent() && !found.get().equals(silent) && end(attempt)) {
+                            follow(found.get());
+                            attempt();
+                        }
+                    });
         }
 
         private void onReply(HostPort target, R reply) {
@@ -204,7 +205,7 @@ final class MetaGroup {
             long left = Math.max(1, deadlineMs - loop.nowMs());
             RequestHeader header = RequestHeader.toServer((int) Math.min(left, options.attemptTimeoutMs()));
             QueryConfigRequest anyApp = new QueryConfigRequest().setAppName("").setPartitionIndices(List.of());
-            WhenDone.run(
+            FutureCallbacks.run(
                     rpc.call(follower, AdminRpcs.QUERY_CONFIG, header, anyApp),
                     (reply, failure) -> onFollower(
                             follower, reply == null ? Optional.empty() : MetaLeaderDiscovery.leaderNamedBy(reply)));

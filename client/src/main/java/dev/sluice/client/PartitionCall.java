@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * One request to a partition, retried until it succeeds, fails permanently or times out. While an attempt of an idempotent request gets no
  * reply, the routing table is refreshed; if the primary has moved, the next attempt goes there immediately.
  */
-final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
+final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements RetryScheduler.Paused {
     /** The state shared by all calls of one table. */
     record Context(
             Routing routing,
             RpcClient rpc,
             EventLoop loop,
-            Pauses pauses,
+            RetryScheduler pauses,
             ClientOptions options,
             @Nullable EpochReads epoch) {
         Context withTimeoutMs(int timeoutMs) {
@@ -38,7 +38,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private final Context context;
     private final Rpc<Q, R> code;
     private final Q request;
-    private final Target target;
+    private final PartitionTarget target;
     private final boolean harmlessTwice;
     private final Supplier<String> what;
     private final long deadlineMs;
@@ -50,7 +50,12 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private boolean refreshNext;
 
     PartitionCall(
-            Context context, Rpc<Q, R> code, Q request, Target target, boolean harmlessTwice, Supplier<String> what) {
+            Context context,
+            Rpc<Q, R> code,
+            Q request,
+            PartitionTarget target,
+            boolean harmlessTwice,
+            Supplier<String> what) {
         this.context = context;
         this.code = code;
         this.request = request;
@@ -88,7 +93,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         EventLoop.Timer deadline = routing.isDone()
                 ? () -> {}
                 : context.loop().schedule(deadlineMs - context.loop().nowMs(), () -> onNoConfigurationInTime(attempt));
-        WhenDone.run(routing, (snapshot, failure) -> {
+        FutureCallbacks.run(routing, (snapshot, failure) -> {
             deadline.cancel();
             if (snapshot != null) {
                 send(attempt, snapshot);
@@ -127,7 +132,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                                 context.options().silenceMs(),
                                 () -> onSilence(attempt, place))
                 : context.rpc().call(server, code, header, request);
-        WhenDone.run(answer, (reply, failure) -> {
+        FutureCallbacks.run(answer, (reply, failure) -> {
             if (epoch != null && reply != null) {
                 epoch.onAnswer(place.gpid(), server);
             } else if (epoch != null) {
@@ -146,7 +151,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         if (!isUnderWay(attempt)) {
             return;
         }
-        WhenDone.run(context.routing().refresh(), (snapshot, failure) -> {
+        FutureCallbacks.run(context.routing().refresh(), (snapshot, failure) -> {
             if (snapshot != null && isElsewhere(snapshot.place(target.partitionIn(snapshot)), asked)) {
                 if (end(attempt)) {
                     send(begin(), snapshot);
@@ -170,7 +175,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         }
         ErrorCode error = rpcFailure.error();
         String reason = where + ": " + rpcFailure.getMessage();
-        switch (Retry.after(error)) {
+        switch (RetryAction.after(error)) {
             case REFRESH -> retry(true, error, reason);
             case SAME_SERVER -> retry(false, error, reason);
             case IF_HARMLESS -> {

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Removes the rows that a scan of one hash key returns. Each batch is removed before the next is read. */
 final class RangeRemoval {
-    private final Calls calls;
+    private final TableCalls calls;
     private final byte[] hashKey;
     private final ScanCursor cursor;
     private long removed;
 
-    RangeRemoval(Calls calls, byte[] hashKey, ScanCursor cursor) {
+    RangeRemoval(TableCalls calls, byte[] hashKey, ScanCursor cursor) {
         this.calls = calls;
         this.hashKey = hashKey;
         this.cursor = cursor;
@@ -23,7 +23,7 @@ final class RangeRemoval {
 
     CompletableFuture<Long> start() {
         CompletableFuture<Long> done = goOn();
-        WhenDone.run(done, (count, failure) -> cursor.close());
+        FutureCallbacks.run(done, (count, failure) -> cursor.close());
         return done;
     }
 
@@ -38,9 +38,9 @@ final class RangeRemoval {
                 .setSortKeys(rows.stream()
                         .map(row -> Blob.of(StoredKey.sortKey(row.getKey().bytes())))
                         .toList());
-        return calls.write(DataRpcs.MULTI_REMOVE, request, Target.ofHashKey(hashKey), this::described)
+        return calls.write(DataRpcs.MULTI_REMOVE, request, PartitionTarget.ofHashKey(hashKey), this::described)
                 .thenCompose(reply -> {
-                    Calls.expectOk(this::described, reply.getError(), reply.getServer());
+                    TableCalls.expectOk(this::described, reply.getError(), reply.getServer());
                     removed += rows.size();
                     return goOn();
                 });

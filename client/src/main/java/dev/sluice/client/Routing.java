@@ -95,7 +95,7 @@ final class Routing {
                         new QueryConfigRequest().setAppName(table),
                         QueryConfigResponse::getErr)
                 .thenApply(this::read);
-        WhenDone.run(read, (found, failure) -> {
+        FutureCallbacks.run(read, (found, failure) -> {
             Snapshot newest = null;
             synchronized (this) {
                 asking = null;

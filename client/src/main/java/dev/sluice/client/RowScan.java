@@ -102,9 +102,9 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         if (!ended) {
             ended = true;
             // A cursor allows one request at a time, so close it after the request in flight.
-            WhenDone.run(
+            FutureCallbacks.run(
                     upcoming,
-                    (rows, failure) -> WhenDone.run(cursors, (left, none) -> {
+                    (rows, failure) -> FutureCallbacks.run(cursors, (left, none) -> {
                         if (left != null) {
                             left.forEach(ScanCursor::close);
                         }

@@ -84,7 +84,7 @@ public final class RowWriter implements AutoCloseable {
             room.release(); // rejected before sending; a retry would fail too, so the rows are dropped
             throw e;
         }
-        WhenDone.run(sent, (done, failed) -> {
+        FutureCallbacks.run(sent, (done, failed) -> {
             if (failed != null) {
                 failure.compareAndSet(null, failed);
             }

@@ -48,9 +48,9 @@ public final class Table {
     private static final int KEEP_TTL = 0;
     private static final int CLEAR_TTL = -1;
 
-    private final Calls calls;
+    private final TableCalls calls;
 
-    Table(Calls calls) {
+    Table(TableCalls calls) {
         this.calls = calls;
     }
 
@@ -89,20 +89,20 @@ public final class Table {
                 .setValue(Blob.of(value))
                 .setExpireTsSeconds(calls.expireTs(ttlSeconds));
         Supplier<String> what = () -> "put of " + calls.described(hashKey, sortKey);
-        return calls.write(DataRpcs.PUT, request, Target.ofStoredKey(key), what)
-                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
+        return calls.write(DataRpcs.PUT, request, PartitionTarget.ofStoredKey(key), what)
+                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /** Returns the row's value, or empty if the row does not exist. */
     public CompletableFuture<Optional<byte[]>> get(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "get of " + calls.described(hashKey, sortKey);
-        return calls.read(DataRpcs.GET, Blob.of(key), Target.ofStoredKey(key), what)
+        return calls.read(DataRpcs.GET, Blob.of(key), PartitionTarget.ofStoredKey(key), what)
                 .thenApply(reply -> {
                     if (reply.getError() == StorageStatus.NOT_FOUND) {
                         return Optional.empty();
                     }
-                    Calls.expectOk(what, reply.getError(), reply.getServer());
+                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
                     return Optional.of(reply.getValue().bytes());
                 });
     }
@@ -111,20 +111,20 @@ public final class Table {
     public CompletableFuture<Void> remove(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "remove of " + calls.described(hashKey, sortKey);
-        return calls.write(DataRpcs.REMOVE, Blob.of(key), Target.ofStoredKey(key), what)
-                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
+        return calls.write(DataRpcs.REMOVE, Blob.of(key), PartitionTarget.ofStoredKey(key), what)
+                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /** Returns the row's remaining time to live, or empty if the row does not exist. */
     public CompletableFuture<Optional<Ttl>> ttl(byte[] hashKey, byte[] sortKey) {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "ttl of " + calls.described(hashKey, sortKey);
-        return calls.read(DataRpcs.TTL, Blob.of(key), Target.ofStoredKey(key), what)
+        return calls.read(DataRpcs.TTL, Blob.of(key), PartitionTarget.ofStoredKey(key), what)
                 .thenApply(reply -> {
                     if (reply.getError() == StorageStatus.NOT_FOUND) {
                         return Optional.empty();
                     }
-                    Calls.expectOk(what, reply.getError(), reply.getServer());
+                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
                     return Optional.of(new Ttl(reply.getTtlSeconds()));
                 });
     }
@@ -150,9 +150,9 @@ public final class Table {
         IncrRequest request =
                 new IncrRequest().setKey(Blob.of(key)).setIncrement(increment).setExpireTsSeconds(expireTs(ttl));
         Supplier<String> what = () -> "incr by " + increment + " of " + calls.described(hashKey, sortKey);
-        return calls.writeOnce(DataRpcs.INCR, request, Target.ofStoredKey(key), what)
+        return calls.writeOnce(DataRpcs.INCR, request, PartitionTarget.ofStoredKey(key), what)
                 .thenApply(reply -> {
-                    Calls.expectOk(what, reply.getError(), reply.getServer());
+                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
                     return reply.getNewValue();
                 });
     }
@@ -167,7 +167,7 @@ public final class Table {
      * @param hashKey must not be empty
      */
     public CompletableFuture<CheckResult> checkAndSet(byte[] hashKey, Check check, CellChange.Put put) {
-        Target target = Target.ofHashKey(hashKey);
+        PartitionTarget target = PartitionTarget.ofHashKey(hashKey);
         boolean sameRow = Arrays.equals(check.sortKey(), put.sortKey());
         CheckAndSetRequest request = new CheckAndSetRequest()
                 .setHashKey(Blob.of(hashKey))
@@ -197,7 +197,7 @@ public final class Table {
      * @param changes must not be empty
      */
     public CompletableFuture<CheckResult> checkAndMutate(byte[] hashKey, Check check, List<CellChange> changes) {
-        Target target = Target.ofHashKey(hashKey);
+        PartitionTarget target = PartitionTarget.ofHashKey(hashKey);
         requireSome("changes", changes);
         CheckAndMutateRequest request = new CheckAndMutateRequest()
                 .setHashKey(Blob.of(hashKey))
@@ -224,7 +224,7 @@ public final class Table {
      * @param cells must not be empty
      */
     public CompletableFuture<Void> multiPut(byte[] hashKey, List<Cell> cells, int ttlSeconds) {
-        Target target = Target.ofHashKey(hashKey);
+        PartitionTarget target = PartitionTarget.ofHashKey(hashKey);
         requireSome("cells", cells);
         List<KeyValue> kvs = cells.stream()
                 .map(cell -> new KeyValue().setKey(Blob.of(cell.sortKey())).setValue(Blob.of(cell.value())))
@@ -235,7 +235,7 @@ public final class Table {
                 .setExpireTsSeconds(calls.expireTs(ttlSeconds));
         Supplier<String> what = () -> "multi_put of " + cells.size() + " rows to " + calls.described(hashKey);
         CompletableFuture<UpdateResponse> reply = calls.write(DataRpcs.MULTI_PUT, request, target, what);
-        return reply.thenAccept(done -> Calls.expectOk(what, done.getError(), done.getServer()));
+        return reply.thenAccept(done -> TableCalls.expectOk(what, done.getError(), done.getServer()));
     }
 
     /**
@@ -245,14 +245,14 @@ public final class Table {
      * @param sortKeys must not be empty
      */
     public CompletableFuture<Void> multiRemove(byte[] hashKey, List<byte[]> sortKeys) {
-        Target target = Target.ofHashKey(hashKey);
+        PartitionTarget target = PartitionTarget.ofHashKey(hashKey);
         requireSome("sort keys", sortKeys);
         MultiRemoveRequest request = new MultiRemoveRequest()
                 .setHashKey(Blob.of(hashKey))
                 .setSortKeys(sortKeys.stream().map(Blob::of).toList());
         Supplier<String> what = () -> "multi_remove of " + sortKeys.size() + " rows from " + calls.described(hashKey);
         return calls.write(DataRpcs.MULTI_REMOVE, request, target, what)
-                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
+                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /**
@@ -298,9 +298,9 @@ public final class Table {
     public CompletableFuture<Long> sortKeyCount(byte[] hashKey) {
         Supplier<String> what = () -> "sortkey_count of " + calls.described(hashKey);
         CompletableFuture<CountResponse> reply =
-                calls.read(DataRpcs.SORTKEY_COUNT, Blob.of(hashKey), Target.ofHashKey(hashKey), what);
+                calls.read(DataRpcs.SORTKEY_COUNT, Blob.of(hashKey), PartitionTarget.ofHashKey(hashKey), what);
         return reply.thenApply(done -> {
-            Calls.expectOk(what, done.getError(), done.getServer());
+            TableCalls.expectOk(what, done.getError(), done.getServer());
             if (done.getCount() < 0) {
                 throw new ClientException(
                         ErrorCode.ERR_TIMEOUT, what.get() + ": the server's time limit was too short");
@@ -412,11 +412,11 @@ public final class Table {
 
     private CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, MultiGetRequest request) {
         Supplier<String> what = () -> "multi_get from " + calls.described(hashKey);
-        return calls.read(DataRpcs.MULTI_GET, request, Target.ofHashKey(hashKey), what)
+        return calls.read(DataRpcs.MULTI_GET, request, PartitionTarget.ofHashKey(hashKey), what)
                 .thenApply(done -> {
                     boolean complete = done.getError() != StorageStatus.INCOMPLETE;
                     if (complete) {
-                        Calls.expectOk(what, done.getError(), done.getServer());
+                        TableCalls.expectOk(what, done.getError(), done.getServer());
                     }
                     List<Cell> cells = done.getKvs().stream()
                             .map(kv ->
@@ -450,13 +450,16 @@ public final class Table {
 
     private ScanCursor cursor(byte[] hashKey, ScanOptions options) {
         return new ScanCursor(
-                calls, Target.ofHashKey(hashKey), options.ofHashKey(hashKey), "scan of " + calls.described(hashKey));
+                calls,
+                PartitionTarget.ofHashKey(hashKey),
+                options.ofHashKey(hashKey),
+                "scan of " + calls.described(hashKey));
     }
 
     private ScanCursor cursor(int partitionIndex, ScanOptions options) {
         return new ScanCursor(
                 calls,
-                Target.ofPartition(partitionIndex),
+                PartitionTarget.ofPartition(partitionIndex),
                 options.ofPartition(),
                 "scan of partition " + partitionIndex + " of table '" + name() + "'");
     }
@@ -481,7 +484,7 @@ public final class Table {
             Supplier<String> what, int error, String server, boolean hasValue, Blob checkValue) {
         boolean passed = error != StorageStatus.TRY_AGAIN;
         if (passed) {
-            Calls.expectOk(what, error, server);
+            TableCalls.expectOk(what, error, server);
         }
         return new CheckResult(passed, hasValue ? Optional.of(checkValue.bytes()) : Optional.empty());
     }

@@ -8,22 +8,22 @@ import dev.sluice.common.data.PartitionHash;
  * @param hash the key's hash, or the partition index if {@code ofKey} is false
  * @param ofKey whether the partition is computed from the hash and the partition count
  */
-record Target(long hash, boolean ofKey) {
+record PartitionTarget(long hash, boolean ofKey) {
     /** The partition of a stored key. */
-    static Target ofStoredKey(byte[] storedKey) {
-        return new Target(PartitionHash.ofStoredKey(storedKey), true);
+    static PartitionTarget ofStoredKey(byte[] storedKey) {
+        return new PartitionTarget(PartitionHash.ofStoredKey(storedKey), true);
     }
 
     /** The partition of a hash key, which must not be empty. */
-    static Target ofHashKey(byte[] hashKey) {
+    static PartitionTarget ofHashKey(byte[] hashKey) {
         if (hashKey.length == 0) {
             throw new IllegalArgumentException("the hash key is empty: only single rows may have an empty one");
         }
-        return new Target(PartitionHash.of(hashKey), true);
+        return new PartitionTarget(PartitionHash.of(hashKey), true);
     }
 
-    static Target ofPartition(int partitionIndex) {
-        return new Target(partitionIndex, false);
+    static PartitionTarget ofPartition(int partitionIndex) {
+        return new PartitionTarget(partitionIndex, false);
     }
 
     int partitionIn(Routing.Snapshot snapshot) {

@@ -11,18 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Polls an app's configuration until every partition has all its replicas. */
-final class HealthWait implements Pauses.Paused {
+final class AppHealthPoller implements RetryScheduler.Paused {
     private static final long INTERVAL_MS = 50;
 
     private final AsyncAdminClient admin;
     private final EventLoop loop;
-    private final Pauses pauses;
+    private final RetryScheduler pauses;
     private final String app;
     private final int timeoutMs;
     private final long deadlineMs;
     private final CompletableFuture<Void> healthy = new CompletableFuture<>();
 
-    HealthWait(AsyncAdminClient admin, EventLoop loop, Pauses pauses, String app, int timeoutMs) {
+    AppHealthPoller(AsyncAdminClient admin, EventLoop loop, RetryScheduler pauses, String app, int timeoutMs) {
         this.admin = admin;
         this.loop = loop;
         this.pauses = pauses;
@@ -50,14 +50,14 @@ final class HealthWait implements Pauses.Paused {
     }
 
     private void ask() {
-        WhenDone.run(admin.queryConfig(app), this::onAnswer);
+        FutureCallbacks.run(admin.queryConfig(app), this::onAnswer);
     }
 
     private void onAnswer(@Nullable QueryConfigResponse config, @Nullable Throwable cause) {
         String waitsFor;
         if (config != null) {
             long ready = config.getPartitions().stream()
-                    .filter(HealthWait::isHealthy)
+                    .filter(AppHealthPoller::isHealthy)
                     .count();
             if (ready == config.getPartitionCount()) {
                 healthy.complete(null);
@@ -78,7 +78,7 @@ final class HealthWait implements Pauses.Paused {
         }
         if (loop.nowMs() + INTERVAL_MS > deadlineMs) {
             String late = "app '" + app + "' is not healthy after " + timeoutMs + " ms: " + waitsFor;
-            WhenDone.run(
+            FutureCallbacks.run(
                     reasons(config),
                     (reasons, failure) -> healthy.completeExceptionally(
                             new ClientException(ErrorCode.ERR_TIMEOUT, late, reasons == null ? "" : reasons)));

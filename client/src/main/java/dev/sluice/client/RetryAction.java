@@ -3,7 +3,7 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 
 /** The action after a failed attempt of a data request. Matches the behavior of the Pegasus clients. */
-enum Retry {
+enum RetryAction {
     /** The primary has moved or is missing: refresh the routing table, then retry. */
     REFRESH,
     /** The condition is temporary: retry on the same server. */
@@ -13,7 +13,7 @@ enum Retry {
     /** A retry would not help, or would make things worse. */
     NEVER;
 
-    static Retry after(ErrorCode error) {
+    static RetryAction after(ErrorCode error) {
         return switch (error) {
             case ERR_OBJECT_NOT_FOUND, ERR_INVALID_STATE, ERR_INACTIVE_STATE, ERR_PARENT_PARTITION_MISUSED -> REFRESH;
             case ERR_NOT_ENOUGH_MEMBER, ERR_CAPACITY_EXCEEDED -> SAME_SERVER;

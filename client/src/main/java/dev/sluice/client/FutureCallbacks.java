@@ -7,10 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Attaches a fire-and-forget callback to a future and logs any exception that the callback throws. */
-final class WhenDone {
-    private static final Logger LOG = LoggerFactory.getLogger(WhenDone.class);
+final class FutureCallbacks {
+    private static final Logger LOG = LoggerFactory.getLogger(FutureCallbacks.class);
 
-    private WhenDone() {}
+    private FutureCallbacks() {}
 
     /** Receives the result, or the failure unwrapped from its {@code CompletionException}. The failure is null on success. */
     interface Continuation<T> {

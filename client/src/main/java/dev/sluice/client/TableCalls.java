@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
 /** Sends the requests of one table to its partitions with the right retry policy, and checks the status of replies. */
-final class Calls {
+final class TableCalls {
     private static final int FOREVER = 0;
     /** How long a one-way request may wait to be sent. */
     private static final int TELL_TIMEOUT_MS = 100;
@@ -18,7 +18,7 @@ final class Calls {
     private final String table;
     private final PartitionCall.Context context;
 
-    Calls(String table, PartitionCall.Context context) {
+    TableCalls(String table, PartitionCall.Context context) {
         this.table = table;
         this.context = context;
     }
@@ -27,12 +27,12 @@ final class Calls {
         return table;
     }
 
-    Calls withTimeoutMs(int timeoutMs) {
-        return new Calls(table, context.withTimeoutMs(timeoutMs));
+    TableCalls withTimeoutMs(int timeoutMs) {
+        return new TableCalls(table, context.withTimeoutMs(timeoutMs));
     }
 
-    Calls atEpoch(long epoch) {
-        return new Calls(table, context.at(new EpochReads(epoch)));
+    TableCalls atEpoch(long epoch) {
+        return new TableCalls(table, context.at(new EpochReads(epoch)));
     }
 
     private void requireNow(Supplier<String> what) {
@@ -48,13 +48,13 @@ final class Calls {
 
     /** Sends a read, which is always safe to retry. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> read(
-            Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
+            Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
         return new PartitionCall<>(context, code, request, target, true, what).start();
     }
 
     /** Sends an idempotent write (put or remove). */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> write(
-            Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
+            Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
         requireNow(what);
         boolean again = context.options().repeatsUncertainWrites();
         return new PartitionCall<>(context, code, request, target, again, what).start();
@@ -62,14 +62,14 @@ final class Calls {
 
     /** Sends a non-idempotent write. It is not retried after an attempt with an unknown outcome. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> writeOnce(
-            Rpc<Q, R> code, Q request, Target target, Supplier<String> what) {
+            Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
         requireNow(what);
         return new PartitionCall<>(context, code, request, target, false, what).start();
     }
 
     /** Sends a one-way request to the partition's last known primary. */
-    <Q extends TBase<?, ?>, R extends TBase<?, ?>> void tell(Rpc<Q, R> code, Q request, Target target) {
-        WhenDone.run(routing(), (snapshot, failure) -> {
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> void tell(Rpc<Q, R> code, Q request, PartitionTarget target) {
+        FutureCallbacks.run(routing(), (snapshot, failure) -> {
             if (snapshot == null) {
                 return;
             }
@@ -77,7 +77,7 @@ final class Calls {
             HostPort primary = place.primary().orElse(null);
             if (primary != null) {
                 RequestHeader header = RequestHeader.toPartition(place.gpid(), TELL_TIMEOUT_MS, target.hash());
-                WhenDone.run(context.rpc().call(primary, code, header, request), (nothing, noAnswer) -> {});
+                FutureCallbacks.run(context.rpc().call(primary, code, header, request), (nothing, noAnswer) -> {});
             }
         });
     }
