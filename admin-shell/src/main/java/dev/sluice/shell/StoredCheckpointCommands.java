@@ -3,7 +3,7 @@ package dev.sluice.shell;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.pegasus.BackupSet;
+import dev.sluice.bulkload.pegasus.BackupConverter;
 import dev.sluice.bulkload.pegasus.PegasusBackup;
 import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StopSignal;
@@ -200,7 +200,7 @@ final class StoredCheckpointCommands {
                 try (TaskProgress line =
                         new TaskProgress("Reading the backup", 100, "percent", terminal, session.isLive())) {
                     AtomicLong shown = new AtomicLong();
-                    new BackupSet(table, to.store(), location, temporary, System.currentTimeMillis())
+                    new BackupConverter(table, to.store(), location, temporary, System.currentTimeMillis())
                             .build(0, stop, progress -> {
                                 long percent = (long) (100 * progress.fraction());
                                 line.add(Math.max(0, percent - shown.getAndSet(Math.max(percent, shown.get()))));

@@ -2,8 +2,8 @@ package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.build.BuildResult;
+import dev.sluice.bulkload.pegasus.BackupConverter;
 import dev.sluice.bulkload.pegasus.BackupRows;
-import dev.sluice.bulkload.pegasus.BackupSet;
 import dev.sluice.bulkload.pegasus.PegasusBackup;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.StorePlace;
@@ -55,7 +55,7 @@ final class BackupImport {
         long nowWallMs = clock.wallMs();
         int count = partitions == 0 ? backup.partitions().size() : partitions;
         BuildText text = new BuildText();
-        BuildResult result = new BackupSet(backup, set.store(), set.location(), temporary, nowWallMs)
+        BuildResult result = new BackupConverter(backup, set.store(), set.location(), temporary, nowWallMs)
                 .build(partitions, stop, progress -> {
                     long elapsedMs = clock.nowMs() - startMs;
                     text.note(progress, elapsedMs);

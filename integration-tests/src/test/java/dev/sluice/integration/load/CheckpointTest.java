@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.bulkload.pegasus.testing.WrittenBackup;
+import dev.sluice.bulkload.pegasus.testing.PegasusBackupFixture;
 import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.Checkpoints;
@@ -646,7 +646,7 @@ final class CheckpointTest {
     void aBackupOfPegasusIsDescribedVerifiedAndRestored() throws Exception {
         Path backup = directory.resolve("pegasus/1700000000000/" + app + "_2");
         Path sets = directory.resolve("sets-of-backups");
-        new WrittenBackup(
+        new PegasusBackupFixture(
                         backup,
                         Files.createDirectories(directory.resolve("pegasus/" + app)),
                         StoredValue.expiryNow(System.currentTimeMillis()))

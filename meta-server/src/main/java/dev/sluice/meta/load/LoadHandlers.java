@@ -4,8 +4,8 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppEvent;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.LoadCommandResult;
 import dev.sluice.bulkload.load.app.LoadQuery;
-import dev.sluice.bulkload.load.app.Verdict;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -185,7 +185,7 @@ public final class LoadHandlers {
                 return Decision.reply(
                         controlled(ErrorCode.ERR_INACTIVE_STATE, "app(" + name + ") is not executing bulk load"));
             }
-            Verdict verdict = load.decide(kind(type), name);
+            LoadCommandResult verdict = load.decide(kind(type), name);
             return driver.faults()
                     .propose(
                             controlled(verdict.code(), verdict.hint()), LoadDecisions.records(load, verdict.changes()));

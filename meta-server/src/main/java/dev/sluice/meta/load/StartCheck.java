@@ -6,7 +6,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
-import dev.sluice.bulkload.load.app.Verdict;
+import dev.sluice.bulkload.load.app.LoadCommandResult;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -65,7 +65,7 @@ final class StartCheck {
             throw new Refusal(ErrorCode.ERR_APP_NOT_EXIST, "app not existed is ");
         }
         AppLoad last = state.loads().find(app.id()).orElse(null);
-        Verdict refusal = last == null ? null : last.refuseStart(app.name());
+        LoadCommandResult refusal = last == null ? null : last.refuseStart(app.name());
         if (refusal != null) {
             throw new Refusal(refusal.code(), refusal.hint());
         }

@@ -1,6 +1,6 @@
 package dev.sluice.meta.load;
 
-import dev.sluice.bulkload.work.KeyedThreads;
+import dev.sluice.bulkload.work.KeyedThreadPool;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -11,16 +11,16 @@ public final class StoreThreads implements StoreExecutors, AutoCloseable {
     private static final int THREADS_PER_OWNER = 8;
     private static final int THREADS_PER_STORE = 256;
 
-    private final Map<String, KeyedThreads> threads = new ConcurrentHashMap<>();
+    private final Map<String, KeyedThreadPool> threads = new ConcurrentHashMap<>();
 
     @Override
     public Executor of(String store, String owner) {
         return threads.computeIfAbsent(store, StoreThreads::start).of(owner);
     }
 
-    private static KeyedThreads start(String store) {
+    private static KeyedThreadPool start(String store) {
         AtomicInteger count = new AtomicInteger();
-        return new KeyedThreads(
+        return new KeyedThreadPool(
                 task -> {
                     Thread thread = new Thread(task, "manifests-" + store + "-" + count.incrementAndGet());
                     thread.setDaemon(true);
@@ -33,6 +33,6 @@ public final class StoreThreads implements StoreExecutors, AutoCloseable {
     /** Shuts down all pools and interrupts blocked store calls. */
     @Override
     public void close() {
-        threads.values().forEach(KeyedThreads::close);
+        threads.values().forEach(KeyedThreadPool::close);
     }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.replica.driver;
 
-import dev.sluice.bulkload.load.member.ReplicaFacts;
+import dev.sluice.bulkload.load.member.ReplicaLoadView;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The interface of a replica to the bulk load code. Calls and callbacks run on {@link #loop}. */
-public interface LoadHost extends ReplicaFacts {
+public interface LoadHost extends ReplicaLoadView {
     Gpid gpid();
 
     /** The address of this server in partition configurations. */

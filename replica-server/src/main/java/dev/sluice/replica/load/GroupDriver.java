@@ -8,7 +8,7 @@ import dev.sluice.bulkload.load.group.GroupStep;
 import dev.sluice.bulkload.load.group.GroupView;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.wire.LoadWire;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.driver.LoadHost;
@@ -32,7 +32,7 @@ final class GroupDriver {
 
     private final LoadHost host;
     private final BooleanSupplier isRelayed;
-    private final Consumer<RelayPlace> onPlace;
+    private final Consumer<DownloadSource> onPlace;
     private GroupLoad group = GroupLoad.BEGIN;
     private boolean closed;
     /** Starts above the sequence numbers of an earlier process under the same ballot, which members may remember. */
@@ -44,7 +44,7 @@ final class GroupDriver {
      * @param isRelayed whether members download from each other
      * @param onPlace receives this replica's own download source
      */
-    GroupDriver(LoadHost host, BooleanSupplier isRelayed, Consumer<RelayPlace> onPlace) {
+    GroupDriver(LoadHost host, BooleanSupplier isRelayed, Consumer<DownloadSource> onPlace) {
         this.host = host;
         this.isRelayed = isRelayed;
         this.onPlace = onPlace;

@@ -1,6 +1,6 @@
 package dev.sluice.replica.load;
 
-import dev.sluice.bulkload.load.member.AtRest;
+import dev.sluice.bulkload.load.member.InactiveMemberState;
 import dev.sluice.bulkload.load.member.MemberState;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.common.metrics.Metrics;
@@ -32,9 +32,9 @@ final class LoadCounts {
 
     /** Counts a state change of a replica's load. */
     void reached(MemberState state) {
-        if (state instanceof AtRest.Published) {
+        if (state instanceof InactiveMemberState.Published) {
             succeeded.increment();
-        } else if (state instanceof AtRest.Failed) {
+        } else if (state instanceof InactiveMemberState.Failed) {
             failed.increment();
         }
     }

@@ -4,17 +4,17 @@ import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.group.GroupOrder;
-import dev.sluice.bulkload.load.member.Effect;
+import dev.sluice.bulkload.load.member.MemberEffect;
 import dev.sluice.bulkload.load.member.MemberLoad;
+import dev.sluice.bulkload.load.member.MemberLoadOutcome;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
-import dev.sluice.bulkload.load.member.Outcome;
-import dev.sluice.bulkload.load.member.Step;
+import dev.sluice.bulkload.load.member.MemberTransition;
 import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.bulkload.transfer.DownloadProgress;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.bulkload.transfer.GroupRelay;
 import dev.sluice.bulkload.transfer.Relay;
-import dev.sluice.bulkload.transfer.RelayPlace;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
 import dev.sluice.replica.driver.LoadHooks;
@@ -52,7 +52,7 @@ final class MemberDriver implements LoadHooks {
     private Ballot ballot = Ballot.NONE;
     private long groupSequence;
     /** The source from which this replica downloads the load's files. */
-    private volatile RelayPlace place = RelayPlace.STORE;
+    private volatile DownloadSource place = DownloadSource.STORE;
 
     private boolean closed;
 
@@ -191,7 +191,7 @@ final class MemberDriver implements LoadHooks {
 
     // ---- Transitions and effects
 
-    private void take(Outcome outcome, String why) {
+    private void take(MemberLoadOutcome outcome, String why) {
         if (closed) {
             return;
         }
@@ -223,8 +223,8 @@ final class MemberDriver implements LoadHooks {
         load.findFaultOfNode().ifPresent(host::failReplica);
     }
 
-    private void perform(Effect effect) {
-        if (effect instanceof Effect.RequestSlot request) {
+    private void perform(MemberEffect effect) {
+        if (effect instanceof MemberEffect.RequestSlot request) {
             slot.request(
                     request.order().priority(),
                     granted -> onLoop(() -> {
@@ -232,26 +232,26 @@ final class MemberDriver implements LoadHooks {
                             take(load.onWork(MemberState::onSlot), "got a slot");
                         }
                     }));
-        } else if (effect instanceof Effect.ReleaseSlot) {
+        } else if (effect instanceof MemberEffect.ReleaseSlot) {
             slot.release();
-        } else if (effect instanceof Effect.Fetch fetch) {
+        } else if (effect instanceof MemberEffect.Fetch fetch) {
             begin(fetch.order(), fetch.attempt(), false, relay(fetch.order())).startFetch();
-        } else if (effect instanceof Effect.LookForGeneration look) {
+        } else if (effect instanceof MemberEffect.LookForGeneration look) {
             lookForGeneration(look);
-        } else if (effect instanceof Effect.Verify verify) {
+        } else if (effect instanceof MemberEffect.Verify verify) {
             begin(verify.order(), verify.attempt(), true, Relay.NONE)
                     .startVerify(set -> onLoop(() -> files.onStaged(set)));
-        } else if (effect instanceof Effect.Stop) {
+        } else if (effect instanceof MemberEffect.Stop) {
             if (work != null) {
                 work.stop();
             }
-        } else if (effect instanceof Effect.Delete delete) {
+        } else if (effect instanceof MemberEffect.Delete delete) {
             delete(delete.upToLoadId());
-        } else if (effect instanceof Effect.Prepare prepare) {
+        } else if (effect instanceof MemberEffect.Prepare prepare) {
             prepare(publish(prepare.order()));
-        } else if (effect instanceof Effect.Flush flush) {
+        } else if (effect instanceof MemberEffect.Flush flush) {
             host.flushSoon(flush.decree());
-        } else if (effect instanceof Effect.SetTimer set) {
+        } else if (effect instanceof MemberEffect.SetTimer set) {
             host.loop().schedule(set.afterMs(), () -> {
                 // The replica may be closed by now, and can then no longer be queried.
                 if (!closed) {
@@ -285,7 +285,7 @@ final class MemberDriver implements LoadHooks {
                 GroupRelay.PATIENCE_MS);
     }
 
-    private void lookForGeneration(Effect.LookForGeneration look) {
+    private void lookForGeneration(MemberEffect.LookForGeneration look) {
         long generation = publish(look.order()).rollbackTo();
         boolean isKept = host.keepsGeneration(generation);
         onWork(state -> state.onLookedFor(look.attempt(), generation, isKept), "generation " + generation);
@@ -347,7 +347,7 @@ final class MemberDriver implements LoadHooks {
         };
     }
 
-    private void onWork(Function<MemberState, Step> event, String why) {
+    private void onWork(Function<MemberState, MemberTransition> event, String why) {
         onLoop(() -> take(load.onWork(event), why));
     }
 

@@ -1,7 +1,7 @@
 package dev.sluice.replica.load;
 
 import dev.sluice.bulkload.load.member.MemberLoad;
-import dev.sluice.bulkload.load.member.NodeHints;
+import dev.sluice.bulkload.load.member.NodeDelayReasons;
 import dev.sluice.bulkload.repack.Repacker;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.transfer.DownloadOptions;
@@ -219,8 +219,9 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         return world.clock;
     }
 
-    NodeHints hints(int waitBefore) {
-        return new NodeHints(waitBefore, deaths.count(), throttle().state().hint());
+    NodeDelayReasons hints(int waitBefore) {
+        return new NodeDelayReasons(
+                waitBefore, deaths.count(), throttle().state().hint());
     }
 
     TransferSlots slots() {

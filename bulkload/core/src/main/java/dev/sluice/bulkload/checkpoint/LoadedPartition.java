@@ -11,9 +11,9 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.write.FileSetUploader;
+import dev.sluice.bulkload.write.MetadataFileWriter;
 import dev.sluice.bulkload.write.PartitionWriter;
-import dev.sluice.bulkload.write.SetWriter;
-import dev.sluice.bulkload.write.SmallFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -77,13 +77,13 @@ final class LoadedPartition {
      * @param digest digest of the manifest that was loaded
      * @param keys receives the key and value digest of each row
      */
-    ParentPartition copy(String digest, SetWriter set, String buildName, PartitionWriter.Target keys)
+    ParentPartition copy(String digest, FileSetUploader set, String buildName, PartitionWriter.Target keys)
             throws IOException, SourceException, StoppedException {
         if (!checkpoint.store().copiesByItself()) {
             throw new UnfitParentException("the store does not copy files by itself");
         }
         PartitionSource source = new FileSetSource(checkpoint.store(), loaded.location()).partition(partitionIndex);
-        LoadedRows rows = new LoadedRows(keys, loaded.stop());
+        LoadedFileScanner rows = new LoadedFileScanner(keys, loaded.stop());
         List<SstFile> copies = new ArrayList<>();
         Path local = Files.createDirectories(directory).resolve("loaded.sst");
         for (SstFile file : fitFiles(source, digest)) {
@@ -129,7 +129,7 @@ final class LoadedPartition {
 
     /** Downloads the copy and returns its CRC32C. Fails if it differs from the file that was loaded. */
     private int fetch(SstFile copy, SstFileName original, Path local) throws IOException, StoppedException {
-        MessageDigest md5 = SmallFiles.newMd5();
+        MessageDigest md5 = MetadataFileWriter.newMd5();
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
         // Read one extra byte to detect a file that has grown.

@@ -20,11 +20,11 @@ import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.verify.StoredFileVerifier;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.write.BuildMeter;
 import dev.sluice.bulkload.write.BuildName;
+import dev.sluice.bulkload.write.BuildProgressTracker;
+import dev.sluice.bulkload.write.FileSetUploader;
 import dev.sluice.bulkload.write.PartitionWriter;
 import dev.sluice.bulkload.write.SetSwitch;
-import dev.sluice.bulkload.write.SetWriter;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.Clock;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class PartitionUpload implements PartitionSink {
     private final Path directory;
     private final String buildName;
     private final Patience patience;
-    private final SetWriter set;
+    private final FileSetUploader set;
     private final PartitionWriter.Target rows;
     private final PartitionWriter.Target keys;
     private ParentPartition kept = ParentPartition.NONE;
@@ -102,7 +102,7 @@ public final class PartitionUpload implements PartitionSink {
         this.patience = patience;
         this.buildName = BuildName.of(nowWallMs);
         this.directory = directory.resolve(buildName);
-        this.set = new SetWriter(store, location, false, patience, nowWallMs);
+        this.set = new FileSetUploader(store, location, false, patience, nowWallMs);
         this.rows = writer(buildName).open(partitionIndex);
         this.keys = writer(buildName + "-keys").open(partitionIndex);
     }
@@ -119,7 +119,7 @@ public final class PartitionUpload implements PartitionSink {
     }
 
     private PartitionWriter writer(String name) {
-        return new PartitionWriter(set, name, SstOptions.DEFAULTS, directory, new BuildMeter(progress -> {}));
+        return new PartitionWriter(set, name, SstOptions.DEFAULTS, directory, new BuildProgressTracker(progress -> {}));
     }
 
     @Override

@@ -11,7 +11,7 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.ParallelFiles;
-import dev.sluice.bulkload.write.SmallFiles;
+import dev.sluice.bulkload.write.MetadataFileWriter;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -34,9 +34,9 @@ public final class UploadedSet {
     private final String clusterId;
     private final FileSetSource source;
     private final Patience patience;
-    private final SmallFiles files;
+    private final MetadataFileWriter files;
     /** Deletes directories without retries. A directory that is not empty is left in place. */
-    private final SmallFiles directories;
+    private final MetadataFileWriter directories;
 
     /** Creates a handle for the set at the location, which need not exist yet. */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience) {
@@ -52,8 +52,8 @@ public final class UploadedSet {
         this.location = location;
         this.source = new FileSetSource(store, location);
         this.patience = patience;
-        this.files = new SmallFiles(store, false, patience);
-        this.directories = new SmallFiles(store, false, new Patience(0, ms -> {}));
+        this.files = new MetadataFileWriter(store, false, patience);
+        this.directories = new MetadataFileWriter(store, false, new Patience(0, ms -> {}));
     }
 
     interface Read<T> {

@@ -12,7 +12,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.BuildName;
 import dev.sluice.bulkload.write.FileSetBuilder;
-import dev.sluice.bulkload.write.SetWriter;
+import dev.sluice.bulkload.write.FileSetUploader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -38,7 +38,8 @@ public final class FileSetCopier {
             throws SourceException, IOException, StoppedException {
         FileSetSource.Description described = from.readAll();
         long nowWallMs = System.currentTimeMillis();
-        SetWriter set = new SetWriter(from.store(), location, false, new Patience(from.store(), stop), nowWallMs);
+        FileSetUploader set =
+                new FileSetUploader(from.store(), location, false, new Patience(from.store(), stop), nowWallMs);
         String copyName = BuildName.of(nowWallMs);
         boolean isComplete = false;
         try {

@@ -20,11 +20,11 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.write.BuildMeter;
 import dev.sluice.bulkload.write.BuildName;
+import dev.sluice.bulkload.write.BuildProgressTracker;
 import dev.sluice.bulkload.write.FileSetBuilder;
+import dev.sluice.bulkload.write.FileSetUploader;
 import dev.sluice.bulkload.write.PartitionWriter;
-import dev.sluice.bulkload.write.SetWriter;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -108,14 +108,15 @@ public final class FileSetResharder {
     public BuildResult reshard(boolean keepsTombstones, StopSignal stop, Consumer<BuildProgress> listener)
             throws SourceException, IOException, StoppedException {
         List<Manifest> manifests = from.readAll().manifests();
-        SetWriter set =
-                new SetWriter(store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
+        FileSetUploader set = new FileSetUploader(
+                store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
         Files.createDirectories(options.temporaryDirectory());
         Path temporary = Files.createTempDirectory(options.temporaryDirectory(), "sluice-reshard-");
         boolean isComplete = false;
         try {
-            BuildResult result =
-                    new Pass(set, manifests, keepsTombstones, temporary, stop, new BuildMeter(listener)).run();
+            BuildResult result = new Pass(
+                            set, manifests, keepsTombstones, temporary, stop, new BuildProgressTracker(listener))
+                    .run();
             BulkLoadInfo info = options.info().withManifests(result.manifests());
             set.commit(
                     options.signingKey()
@@ -139,19 +140,19 @@ public final class FileSetResharder {
         private final boolean keepsTombstones;
         private final PartitionWriter writer;
         private final StopSignal stop;
-        private final BuildMeter meter;
+        private final BuildProgressTracker meter;
         private final Manifest[] written = new Manifest[options.info().partitionCount()];
         private final long[] tombstones = new long[written.length];
         private long rows;
         private long duplicates;
 
         Pass(
-                SetWriter set,
+                FileSetUploader set,
                 List<Manifest> manifests,
                 boolean keepsTombstones,
                 Path temporary,
                 StopSignal stop,
-                BuildMeter meter) {
+                BuildProgressTracker meter) {
             String buildName = BuildName.of(options.nowWallMs());
             this.manifests = manifests;
             this.keepsTombstones = keepsTombstones;

@@ -109,7 +109,7 @@ public record BulkLoadInfo(
 
     /** Parses a description. The path is used only in error messages. */
     public static BulkLoadInfo parse(String path, byte[] content) throws SourceException {
-        SetJson json = SetJson.parse(path, content, BYTES_MAX);
+        FileSetJsonReader json = FileSetJsonReader.parse(path, content, BYTES_MAX);
         int appId = json.requireInt("app_id");
         String appName = json.requireText("app_name");
         int written = json.requireInt("partition_count");
@@ -134,11 +134,11 @@ public record BulkLoadInfo(
                 json.textOr("signature", ""));
     }
 
-    private static Optional<SavedApp> savedApp(SetJson json) throws SourceException {
+    private static Optional<SavedApp> savedApp(FileSetJsonReader json) throws SourceException {
         if (!json.has(SAVED_APP)) {
             return Optional.empty();
         }
-        SetJson saved = json.requireObject(SAVED_APP);
+        FileSetJsonReader saved = json.requireObject(SAVED_APP);
         long epoch = saved.requireLong("epoch");
         int replicas = saved.requireInt("replicas");
         SortedMap<String, String> envs = saved.requireTexts("envs", SavedApp.ENVS_MAX);
@@ -153,7 +153,7 @@ public record BulkLoadInfo(
 
     /** Whether the content was written by {@link #toJsonInSwitch}. */
     public static boolean isInSwitch(String path, byte[] content) throws SourceException {
-        return SetJson.parse(path, content, BYTES_MAX).requireInt("partition_count") == IN_SWITCH;
+        return FileSetJsonReader.parse(path, content, BYTES_MAX).requireInt("partition_count") == IN_SWITCH;
     }
 
     /**
@@ -215,7 +215,7 @@ public record BulkLoadInfo(
     }
 
     private byte[] fields(int writtenPartitionCount, Origin origin) {
-        ObjectNode json = SetJson.MAPPER.createObjectNode();
+        ObjectNode json = FileSetJsonReader.MAPPER.createObjectNode();
         json.put("app_id", appId);
         json.put("app_name", appName);
         json.put("partition_count", writtenPartitionCount);
@@ -234,7 +234,7 @@ public record BulkLoadInfo(
             json.put("signature", signature);
         }
         try {
-            return SetJson.MAPPER.writeValueAsString(json).getBytes(StandardCharsets.UTF_8);
+            return FileSetJsonReader.MAPPER.writeValueAsString(json).getBytes(StandardCharsets.UTF_8);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("a tree of plain values could not be written", e);
         }

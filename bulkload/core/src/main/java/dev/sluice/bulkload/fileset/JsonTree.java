@@ -33,7 +33,7 @@ final class JsonTree {
 
     /** Converts one object of an array. It must limit how many it accepts. */
     interface Converter {
-        Object convert(SetJson entry) throws SourceException;
+        Object convert(FileSetJsonReader entry) throws SourceException;
     }
 
     /** @param converters by the path of their array without indexes, such as {@code layers.keys} */
@@ -95,7 +95,7 @@ final class JsonTree {
             String entryWhere = parser.currentToken().isStructStart() ? where + "[" + array.size() + "]" : where;
             JsonNode entry = value(entryWhere);
             if (converter != null && entry.isObject()) {
-                array.addPOJO(converter.convert(new SetJson(path, entryWhere + ".", entry)));
+                array.addPOJO(converter.convert(new FileSetJsonReader(path, entryWhere + ".", entry)));
                 values = before;
             } else {
                 array.add(entry);

@@ -119,7 +119,7 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
     /** Parses a manifest. The path is used only in error messages. */
     public static Manifest parse(String path, byte[] content) throws SourceException {
         Set<SstFileName> names = new HashSet<>();
-        SetJson json = SetJson.parse(
+        FileSetJsonReader json = FileSetJsonReader.parse(
                 path,
                 content,
                 BYTES_MAX,
@@ -166,13 +166,13 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
         };
     }
 
-    private static List<Layer> parseLayers(SetJson json, int filesTotal) throws SourceException {
+    private static List<Layer> parseLayers(FileSetJsonReader json, int filesTotal) throws SourceException {
         List<Layer> layers = new ArrayList<>();
         if (!json.has(LAYERS)) {
             return layers;
         }
         long sum = 0;
-        for (SetJson entry : json.requireObjects(LAYERS, LAYERS_MAX)) {
+        for (FileSetJsonReader entry : json.requireObjects(LAYERS, LAYERS_MAX)) {
             int files = entry.requireInt(FILES);
             if (files == 0) {
                 throw entry.fault(FILES, "expected 1 or more");
@@ -218,7 +218,8 @@ public record Manifest(List<SstFile> files, OptionalLong mergedRows, List<Layer>
 
     /** Writes without a tree, which would take several times the memory of the manifest. */
     private void write(OutputStream out, List<Layer> writtenLayers) {
-        try (JsonGenerator json = SetJson.MAPPER.createGenerator(new OutputStreamWriter(out, StandardCharsets.UTF_8))) {
+        try (JsonGenerator json =
+                FileSetJsonReader.MAPPER.createGenerator(new OutputStreamWriter(out, StandardCharsets.UTF_8))) {
             json.writeStartObject();
             write(json, FILES, files);
             json.writeNumberField("file_total_size", totalBytes());

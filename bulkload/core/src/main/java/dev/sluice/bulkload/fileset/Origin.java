@@ -16,7 +16,7 @@ public record Origin(String clusterId, long parentEpoch) {
 
     /** Parses the origin from a description. The path is used only in error messages. */
     public static Origin parse(String path, byte[] content) throws SourceException {
-        SetJson json = SetJson.parse(path, content, BulkLoadInfo.BYTES_MAX);
+        FileSetJsonReader json = FileSetJsonReader.parse(path, content, BulkLoadInfo.BYTES_MAX);
         return new Origin(json.textOr(WRITER, ""), json.has(PARENT) ? json.requireLong(PARENT) : 0);
     }
 

@@ -46,7 +46,7 @@ public record SstFacts(
     }
 
     /** Parses a manifest entry. Returns empty if any field is missing or invalid, because other tools may use the same field names. */
-    static Optional<SstFacts> parse(SetJson entry) {
+    static Optional<SstFacts> parse(FileSetJsonReader entry) {
         if (!entry.has("rows")) {
             return Optional.empty();
         }
@@ -67,7 +67,7 @@ public record SstFacts(
         }
     }
 
-    private static long expiry(SetJson entry, String member) throws SourceException {
+    private static long expiry(FileSetJsonReader entry, String member) throws SourceException {
         long seconds = entry.requireLong(member);
         if (seconds > EXPIRY_MAX) {
             throw entry.fault(member, "expected at most " + EXPIRY_MAX);
@@ -80,7 +80,7 @@ public record SstFacts(
         return HEX.toHexDigits(crc32c);
     }
 
-    private static int crc(SetJson entry) throws SourceException {
+    private static int crc(FileSetJsonReader entry) throws SourceException {
         String text = entry.requireText("crc32c");
         if (text.length() != 8 || !isHex(text)) {
             throw entry.fault("crc32c", "expected 8 lower-case hex digits");
@@ -88,7 +88,7 @@ public record SstFacts(
         return HexFormat.fromHexDigits(text);
     }
 
-    private static String key(SetJson entry, String member) throws SourceException {
+    private static String key(FileSetJsonReader entry, String member) throws SourceException {
         String text = entry.requireText(member);
         if (text.length() > 2 * KEY_BYTES_MAX || text.length() % 2 != 0 || !isHex(text)) {
             throw entry.fault(member, "expected up to " + KEY_BYTES_MAX + " bytes in lower-case hex");

@@ -38,11 +38,11 @@ final class DelimitedRows implements BlockSource {
     private final ReadOptions options;
     private byte[][] header = new byte[0][];
     private @Nullable RecordReader records;
-    private @Nullable TableForm form;
+    private @Nullable TableLayout form;
     /** Line of an unclosed quote in an earlier row's last column, while the quoting style is unknown; 0 if there is none. */
     private long openQuoteLine;
 
-    private @Nullable TableSlices slices;
+    private @Nullable ParallelSliceReader slices;
     /** Lines before this offset are read individually instead of in blocks. */
     private long slowUntil;
     /** Offset of the next line if block reads have moved past the record reader; otherwise -1. */
@@ -60,7 +60,7 @@ final class DelimitedRows implements BlockSource {
 
     @Override
     public @Nullable Row next() throws IOException, BadRowException {
-        TableForm known = form == null ? begin() : form;
+        TableLayout known = form == null ? begin() : form;
         RecordReader reader = records;
         if (known == null || reader == null) {
             return null;
@@ -70,7 +70,7 @@ final class DelimitedRows implements BlockSource {
             placeBehindBlocks = -1;
         }
         do {
-            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && reader.isSame(CopyText.END))) {
+            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && reader.isSame(PostgresCopyDecoder.END))) {
                 return null;
             }
         } while (isNoRow(reader, known));
@@ -88,18 +88,18 @@ final class DelimitedRows implements BlockSource {
                     "has units or lines for the columns above it, as it seems, and no row: take it away, or say"
                             + " --max-errors=1 to leave it out; if it is a row, put it further down");
         }
-        ColumnPlaces places = known.places();
+        ColumnIndexes places = known.places();
         return TextRow.of(
                 line(),
                 field(reader, places.hashKey()),
                 field(reader, places.sortKey()),
                 field(reader, places.value()),
-                places.ttl() == ColumnPlaces.NONE ? "" : new String(field(reader, places.ttl()), UTF_8));
+                places.ttl() == ColumnIndexes.NONE ? "" : new String(field(reader, places.ttl()), UTF_8));
     }
 
     @Override
     public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
-        TableForm known = form;
+        TableLayout known = form;
         RecordReader reader = records;
         if (known == null || reader == null || openQuoteLine > 0) {
             return null;
@@ -108,9 +108,9 @@ final class DelimitedRows implements BlockSource {
         if (place < slowUntil) {
             return null;
         }
-        TableSlices table = slices == null ? openSlices(known, reading, place) : slices;
+        ParallelSliceReader table = slices == null ? openSlices(known, reading, place) : slices;
         slices = table;
-        TableSlices.Slice slice = table == null ? null : table.next(place + in.markBytes());
+        ParallelSliceReader.Slice slice = table == null ? null : table.next(place + in.markBytes());
         if (slice == null) {
             slowUntil = Long.MAX_VALUE;
             return null;
@@ -125,13 +125,15 @@ final class DelimitedRows implements BlockSource {
         return slice.rows();
     }
 
-    private @Nullable TableSlices openSlices(TableForm known, BlockReading reading, long place) throws IOException {
+    private @Nullable ParallelSliceReader openSlices(TableLayout known, BlockReading reading, long place)
+            throws IOException {
         Optional<Path> file = in.textFile();
         // A pipe cannot be opened twice.
-        if (file.isEmpty() || !Files.isRegularFile(file.get()) || !PlainLines.canRead(known) || place == 0) {
+        if (file.isEmpty() || !Files.isRegularFile(file.get()) || !FastLineParser.canRead(known) || place == 0) {
             return null;
         }
-        PlainLines lines = new PlainLines(known, header, format == RowFormat.POSTGRES || options.hasBytea(), reading);
+        FastLineParser lines =
+                new FastLineParser(known, header, format == RowFormat.POSTGRES || options.hasBytea(), reading);
         ValueFile opened;
         try {
             opened = ValueFile.open(file.get());
@@ -139,7 +141,7 @@ final class DelimitedRows implements BlockSource {
             LOG.debug("{}: is read line by line, as its file system cannot map it", file.get(), e);
             return null;
         }
-        return new TableSlices(opened, known.records().lineEnd(), lines, reading, place + in.markBytes());
+        return new ParallelSliceReader(opened, known.records().lineEnd(), lines, reading, place + in.markBytes());
     }
 
     @Override
@@ -175,7 +177,7 @@ final class DelimitedRows implements BlockSource {
         in.close();
     }
 
-    private boolean hasNext(RecordReader reader, TableForm known) throws IOException, BadRowException {
+    private boolean hasNext(RecordReader reader, TableLayout known) throws IOException, BadRowException {
         boolean hasNext;
         try {
             hasNext = reader.next();
@@ -188,7 +190,7 @@ final class DelimitedRows implements BlockSource {
     }
 
     /** Two stray quotes can look like one multi-line field, which would silently swallow the rows between them. */
-    private void requireOneRow(RecordReader reader, TableForm known) throws IOException {
+    private void requireOneRow(RecordReader reader, TableLayout known) throws IOException {
         if (options.hasQuotes().isEmpty() && reader.mayHoldRows(known.columnCount())) {
             in.requireUndamaged();
             throw new IOException(in.name() + ": line " + reader.line() + ": a quote makes one row of all up to line "
@@ -197,12 +199,12 @@ final class DelimitedRows implements BlockSource {
         }
     }
 
-    private boolean isNoRow(RecordReader reader, TableForm known) {
+    private boolean isNoRow(RecordReader reader, TableLayout known) {
         return (known.columnCount() > 1 && reader.isBlank()) || (header.length > 0 && reader.hasFields(header));
     }
 
     /** Fails if this line may continue the last column of an earlier row, which has already been returned without it. */
-    private void requireNoOpenQuote(RecordReader reader, TableForm known) throws IOException {
+    private void requireNoOpenQuote(RecordReader reader, TableLayout known) throws IOException {
         if (openQuoteLine > 0) {
             in.requireUndamaged();
             throw new IOException(in.name() + ": line " + openQuoteLine
@@ -252,10 +254,10 @@ final class DelimitedRows implements BlockSource {
     }
 
     private byte[] field(RecordReader reader, int place) throws BadRowException {
-        if (place == ColumnPlaces.WHOLE_ROW) {
+        if (place == ColumnIndexes.WHOLE_ROW) {
             return reader.raw();
         }
-        if (place == ColumnPlaces.NONE) {
+        if (place == ColumnIndexes.NONE) {
             return EMPTY;
         }
         byte[] field = reader.field(place);
@@ -263,16 +265,16 @@ final class DelimitedRows implements BlockSource {
             throw new BadRowException(line(), "column " + (place + 1) + BLANK_BEFORE_QUOTE);
         }
         if (format == RowFormat.POSTGRES) {
-            byte[] decoded = CopyText.decode(field);
-            return options.hasByteaAsText() ? decoded : CopyText.bytea(decoded, line());
+            byte[] decoded = PostgresCopyDecoder.decode(field);
+            return options.hasByteaAsText() ? decoded : PostgresCopyDecoder.bytea(decoded, line());
         }
-        if (!isSure && CopyText.isNothing(field)) {
+        if (!isSure && PostgresCopyDecoder.isNothing(field)) {
             requireText(reader, place);
         }
         if (format == RowFormat.TSV) {
             requireClear(field);
         }
-        return options.hasBytea() ? CopyText.bytea(field, line()) : field;
+        return options.hasBytea() ? PostgresCopyDecoder.bytea(field, line()) : field;
     }
 
     /** Detects a space before a quote. A writer that quotes fields would have quoted such a field, so the space is probably padding. */
@@ -294,7 +296,7 @@ final class DelimitedRows implements BlockSource {
             throw new BadRowException(
                     line(),
                     "\\N, which databases write for nothing: say --format=postgres --delimiter='"
-                            + TableHead.shown(delimiter())
+                            + TableSample.shown(delimiter())
                             + "', also with --quotes if fields have them, or --format=csv if it is text");
         }
     }
@@ -321,10 +323,10 @@ final class DelimitedRows implements BlockSource {
         }
     }
 
-    private @Nullable TableForm begin() throws IOException {
-        TableForm found;
+    private @Nullable TableLayout begin() throws IOException {
+        TableLayout found;
         try {
-            found = TableForm.find(in, format, options);
+            found = TableLayout.find(in, format, options);
         } catch (IOException e) {
             in.requireUndamaged();
             throw e;

@@ -102,24 +102,27 @@ final class InputBytes implements AutoCloseable {
         try {
             BufferedInputStream unpacked = new BufferedInputStream(counted, BUFFER_BYTES);
             int layers = 0;
-            for (Packing packing = Packing.of(unpacked); packing != Packing.NONE; packing = Packing.of(unpacked)) {
+            for (InputCompression packing = InputCompression.of(unpacked);
+                    packing != InputCompression.NONE;
+                    packing = InputCompression.of(unpacked)) {
                 if (++layers > LAYERS_MAX) {
-                    throw new Packing.UnreadableException("is packed more than " + LAYERS_MAX + " times: unpack it");
+                    throw new InputCompression.UnreadableException(
+                            "is packed more than " + LAYERS_MAX + " times: unpack it");
                 }
                 unpacked = new BufferedInputStream(packing.unpack(unpacked), BUFFER_BYTES);
             }
-            PushbackInputStream text = new PushbackInputStream(unpacked, TextMark.BYTES_MAX);
-            byte[] first = text.readNBytes(TextMark.BYTES_MAX);
-            Optional<TextMark> mark = TextMark.of(first);
-            int markBytes = mark.map(TextMark::length).orElse(0);
+            PushbackInputStream text = new PushbackInputStream(unpacked, ByteOrderMark.BYTES_MAX);
+            byte[] first = text.readNBytes(ByteOrderMark.BYTES_MAX);
+            Optional<ByteOrderMark> mark = ByteOrderMark.of(first);
+            int markBytes = mark.map(ByteOrderMark::length).orElse(0);
             text.unread(first, markBytes, first.length - markBytes);
-            Charset found = mark.map(TextMark::encoding).or(() -> encoding).orElse(UTF_8);
+            Charset found = mark.map(ByteOrderMark::encoding).or(() -> encoding).orElse(UTF_8);
             InputStream in = found.equals(UTF_8) ? text : new Utf8Stream(text, found);
             return new Text(counted, in, found, layers > 0, markBytes);
         } catch (EOFException e) {
             counted.close();
             throw cutOff(name, e);
-        } catch (Packing.UnreadableException | MemoryLimitException e) {
+        } catch (InputCompression.UnreadableException | MemoryLimitException e) {
             counted.close();
             throw new IOException(name + ": " + e.getMessage(), e);
         } catch (IOException e) {
@@ -156,7 +159,7 @@ final class InputBytes implements AutoCloseable {
 
     /** Throws if the bytes read on the given line are not valid in the input's encoding. */
     void requireText(byte[] bytes, int length, long line) throws BadRowException {
-        int first = WordSearch.indexOfNonAscii(bytes, 0, length);
+        int first = ByteSearch.indexOfNonAscii(bytes, 0, length);
         if (first < length) {
             ByteBuffer rest = ByteBuffer.wrap(bytes, first, length - first);
             try {
@@ -204,7 +207,7 @@ final class InputBytes implements AutoCloseable {
 
     /** Returns the number of buffered bytes before either of the two bytes, or before the end of the buffer. */
     int lengthUpTo(byte one, byte other) {
-        return WordSearch.indexOfEither(one, other, buffer, position, limit) - position;
+        return ByteSearch.indexOfEither(one, other, buffer, position, limit) - position;
     }
 
     /** Consumes buffered bytes, at most as many as {@link #lengthUpTo} returned. */

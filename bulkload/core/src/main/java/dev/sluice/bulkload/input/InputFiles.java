@@ -184,7 +184,7 @@ final class InputFiles implements BlockSource {
 
     /** Adds individually named files, and clears the list. */
     private void addAll(List<Path> named) throws IOException {
-        for (List<Path> pieces : new PieceFinder(format, options, true).group(named)) {
+        for (List<Path> pieces : new SplitFileDetector(format, options, true).group(named)) {
             inputs.add(new Input(pieces.get(0), pieces));
         }
         named.clear();
@@ -209,7 +209,7 @@ final class InputFiles implements BlockSource {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        for (List<Path> whole : new PieceFinder(format, options, false).group(pieces)) {
+        for (List<Path> whole : new SplitFileDetector(format, options, false).group(pieces)) {
             found.add(new Input(directory, whole));
         }
         if (found.isEmpty() && !mayBeEmpty) {

@@ -44,7 +44,7 @@ final class JsonRows implements RowSource {
     private final ObjectReader reader = MAPPER.reader();
     private final InputBytes in;
     private final RecordReader lines;
-    private final JsonText values;
+    private final JsonValueSplitter values;
     private final Columns columns;
     private final boolean hasBytea;
     private boolean isBegun;
@@ -52,8 +52,8 @@ final class JsonRows implements RowSource {
 
     JsonRows(InputBytes in, ReadOptions options) {
         this.in = in;
-        this.lines = new RecordReader(in, RecordForm.LINES);
-        this.values = new JsonText(in);
+        this.lines = new RecordReader(in, RecordSyntax.LINES);
+        this.values = new JsonValueSplitter(in);
         this.columns = options.columns();
         this.hasBytea = options.hasBytea();
     }
@@ -178,7 +178,7 @@ final class JsonRows implements RowSource {
             throw new BadRowException(line(), member + " has half a character: \\ud800 to \\udfff go in pairs");
         }
         byte[] bytes = text.getBytes(UTF_8);
-        return hasBytea ? CopyText.bytea(bytes, line()) : bytes;
+        return hasBytea ? PostgresCopyDecoder.bytea(bytes, line()) : bytes;
     }
 
     private static boolean hasHalfCharacter(String text) {

@@ -61,7 +61,7 @@ final class ParquetRows implements RowSource {
         try {
             this.rowsTotal = count();
             List<Column> header = header();
-            ColumnPlaces places = ColumnPlaces.named(
+            ColumnIndexes places = ColumnIndexes.named(
                     columns, header.stream().map(Column::name).toList());
             this.names = List.of(
                     name(header, places.hashKey()),
@@ -262,22 +262,22 @@ final class ParquetRows implements RowSource {
 
     private static String bytes(List<Column> header, int place) {
         return switch (place) {
-            case ColumnPlaces.NONE -> "NULL::BLOB";
-            case ColumnPlaces.WHOLE_ROW -> "encode(to_json(file)::VARCHAR)";
+            case ColumnIndexes.NONE -> "NULL::BLOB";
+            case ColumnIndexes.WHOLE_ROW -> "encode(to_json(file)::VARCHAR)";
             default -> header.get(place).bytes();
         };
     }
 
     private static boolean isJson(List<Column> header, int place) {
-        return place == ColumnPlaces.WHOLE_ROW
-                || (place != ColumnPlaces.NONE && header.get(place).isNested());
+        return place == ColumnIndexes.WHOLE_ROW
+                || (place != ColumnIndexes.NONE && header.get(place).isNested());
     }
 
     /** Empty for no column. */
     private static String name(List<Column> header, int place) {
         return switch (place) {
-            case ColumnPlaces.NONE -> "";
-            case ColumnPlaces.WHOLE_ROW -> Columns.WHOLE_ROW;
+            case ColumnIndexes.NONE -> "";
+            case ColumnIndexes.WHOLE_ROW -> Columns.WHOLE_ROW;
             default -> header.get(place).name();
         };
     }

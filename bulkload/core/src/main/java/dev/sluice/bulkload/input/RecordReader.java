@@ -48,7 +48,7 @@ final class RecordReader implements AutoCloseable {
     /** The line on which the last quoted field started. */
     private long quoteLine;
 
-    RecordReader(InputBytes in, RecordForm form) {
+    RecordReader(InputBytes in, RecordSyntax form) {
         this.in = in;
         this.delimiter = form.delimiter();
         this.isQuoted = form.hasQuotes();

@@ -28,7 +28,7 @@ record SampleRow(long line, List<String> fields, String fault) {
     }
 
     boolean isFilled(int column) {
-        return column == ColumnPlaces.WHOLE_ROW || !field(column).isEmpty();
+        return column == ColumnIndexes.WHOLE_ROW || !field(column).isEmpty();
     }
 
     /** Returns the stripped field; empty if there is no such column. */

@@ -24,7 +24,7 @@ final class UnitsRow {
      *
      * @param below the sample rows below the header
      */
-    static long line(List<SampleRow> below, ColumnPlaces places) {
+    static long line(List<SampleRow> below, ColumnIndexes places) {
         List<SampleRow> rows = below.stream().filter(row -> !row.isBlank()).toList();
         if (rows.size() < 2
                 || !NO_KEY.matcher(rows.get(0).field(places.hashKey())).matches()) {

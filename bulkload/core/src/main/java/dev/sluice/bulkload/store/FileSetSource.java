@@ -45,14 +45,14 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
      * memory for concurrent reads until the function returns, so the function must not read another manifest or description.
      */
     public <T> T useManifest(BulkLoadInfo info, int partitionIndex, Function<Manifest, T> use) throws SourceException {
-        try (Parsed<Manifest> manifest = openManifest(info, partitionIndex)) {
+        try (BudgetedContent<Manifest> manifest = openManifest(info, partitionIndex)) {
             return use.apply(manifest.content());
         }
     }
 
-    private Parsed<Manifest> openManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
+    private BudgetedContent<Manifest> openManifest(BulkLoadInfo info, int partitionIndex) throws SourceException {
         PartitionSource partition = partition(partitionIndex);
-        Parsed<Manifest> manifest = info.manifestDigests().isEmpty()
+        BudgetedContent<Manifest> manifest = info.manifestDigests().isEmpty()
                 ? partition.readManifestAt(partition.manifestPath())
                 : partition.findManifest(info.manifestDigests().get(partitionIndex));
         try {
@@ -98,7 +98,7 @@ public record FileSetSource(BlockStore store, FileSetLocation location) {
         try {
             ParallelFiles.forEach(
                     IntStream.range(0, info.partitionCount()).boxed().toList(), index -> {
-                        try (Parsed<Manifest> parsed = openManifest(info, index)) {
+                        try (BudgetedContent<Manifest> parsed = openManifest(info, index)) {
                             Manifest manifest = parsed.content();
                             partition(index).checkSizes(manifest);
                             rows.add(manifest.rows().orElse(0));

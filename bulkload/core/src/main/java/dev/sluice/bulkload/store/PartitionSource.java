@@ -26,8 +26,9 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         return readInfo(BulkLoadInfo::parse);
     }
 
-    <T> T readInfo(StoredObjects.Parser<T> parser) throws SourceException {
-        return StoredObjects.read(store, infoPath(), BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND, parser)
+    <T> T readInfo(MetadataFileReader.Parser<T> parser) throws SourceException {
+        return MetadataFileReader.read(
+                        store, infoPath(), BulkLoadInfo.BYTES_MAX, ErrorCode.ERR_OBJECT_NOT_FOUND, parser)
                 .release();
     }
 
@@ -41,8 +42,8 @@ public record PartitionSource(BlockStore store, String partitionPath) {
         return readManifestAt(manifestPath()).release();
     }
 
-    Parsed<Manifest> readManifestAt(String path) throws SourceException {
-        return StoredObjects.read(store, path, Manifest.BYTES_MAX, ErrorCode.ERR_CORRUPTION, Manifest::parse);
+    BudgetedContent<Manifest> readManifestAt(String path) throws SourceException {
+        return MetadataFileReader.read(store, path, Manifest.BYTES_MAX, ErrorCode.ERR_CORRUPTION, Manifest::parse);
     }
 
     /** Reads the manifest. Throws if its digest differs from the digest pinned when the load started. */
@@ -62,10 +63,10 @@ public record PartitionSource(BlockStore store, String partitionPath) {
      * Returns the manifest with the given digest or, failing that, the manifest at the regular path. While a set is replacing an older set,
      * its manifest may still be stored next to the older manifest.
      */
-    Parsed<Manifest> findManifest(String digest) throws SourceException {
+    BudgetedContent<Manifest> findManifest(String digest) throws SourceException {
         for (String path : new String[] {manifestPath(), partitionPath + "/" + FileSetLocation.manifestName(digest)}) {
             try {
-                Parsed<Manifest> manifest = readManifestAt(path);
+                BudgetedContent<Manifest> manifest = readManifestAt(path);
                 if (manifest.content().digest().equals(digest)) {
                     return manifest;
                 }
@@ -104,7 +105,7 @@ public record PartitionSource(BlockStore store, String partitionPath) {
 
     /** Converts a store failure on a file of the manifest to the error reported for the load. */
     public static SourceException asSourceException(String path, BlockStoreException e) {
-        return StoredObjects.failure(path, e, ErrorCode.ERR_CORRUPTION, ErrorCode.ERR_FILE_OPERATION_FAILED);
+        return MetadataFileReader.failure(path, e, ErrorCode.ERR_CORRUPTION, ErrorCode.ERR_FILE_OPERATION_FAILED);
     }
 
     private static String abbreviated(String digest) {

@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-import static dev.sluice.bulkload.table.UnusualTableException.require;
+import static dev.sluice.bulkload.table.UnsupportedTableLayoutException.require;
 
 /** A reusable iterator over the entries of a block. */
 final class BlockEntries {
@@ -9,7 +9,7 @@ final class BlockEntries {
     private int valueOffset;
 
     /** Positions the iterator before the first entry of the block. */
-    void begin(ByteSource block) throws UnusualTableException {
+    void begin(ByteSource block) throws UnsupportedTableLayoutException {
         byte[] bytes = block.array();
         int length = block.remaining();
         int end = block.position() + length;
@@ -31,7 +31,7 @@ final class BlockEntries {
         return entries.remaining() > 0;
     }
 
-    void next() throws UnusualTableException {
+    void next() throws UnsupportedTableLayoutException {
         long shared = entries.varint();
         long own = entries.varint();
         long valueLength = entries.varint();

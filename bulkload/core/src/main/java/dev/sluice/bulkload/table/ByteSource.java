@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-import static dev.sluice.bulkload.table.UnusualTableException.require;
+import static dev.sluice.bulkload.table.UnsupportedTableLayoutException.require;
 
 /** A bounds-checked sequential reader over a range of a byte array. */
 final class ByteSource {
@@ -31,7 +31,7 @@ final class ByteSource {
     }
 
     /** Skips the given number of bytes and returns the offset at which they start. */
-    int skip(long count) throws UnusualTableException {
+    int skip(long count) throws UnsupportedTableLayoutException {
         require(count <= remaining(), "a length leads out of its block");
         int from = position;
         position += (int) count;
@@ -39,12 +39,12 @@ final class ByteSource {
     }
 
     /** Never negative. */
-    long varint() throws UnusualTableException {
+    long varint() throws UnsupportedTableLayoutException {
         int first = bytes[skip(1)];
         return first >= 0 ? first : restOfVarint(first & 0x7f);
     }
 
-    private long restOfVarint(long lowest) throws UnusualTableException {
+    private long restOfVarint(long lowest) throws UnsupportedTableLayoutException {
         long number = lowest;
         for (int shift = 7; ; shift += 7) {
             int next = bytes[skip(1)];

@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-import static dev.sluice.bulkload.table.UnusualTableException.require;
+import static dev.sluice.bulkload.table.UnsupportedTableLayoutException.require;
 
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
@@ -24,7 +24,8 @@ public final class TableMetadata {
      * True if the properties block, or the metaindex block that locates it, is longer than {@code bytesMax}. RocksDB copies all
      * properties to the Java heap.
      */
-    public static boolean exceeds(FileSystem.File file, int bytesMax) throws IOException, UnusualTableException {
+    public static boolean exceeds(FileSystem.File file, int bytesMax)
+            throws IOException, UnsupportedTableLayoutException {
         long footerAt = file.size() - TableFormat.FOOTER_BYTES;
         ByteSource footer = read(file, footerAt, TableFormat.FOOTER_BYTES);
         int magicAt = TableFormat.FOOTER_BYTES - Long.BYTES;
@@ -59,7 +60,7 @@ public final class TableMetadata {
     }
 
     private static ByteSource read(FileSystem.File file, long offset, int length)
-            throws IOException, UnusualTableException {
+            throws IOException, UnsupportedTableLayoutException {
         requireInFile(file, offset, length);
         byte[] bytes = new byte[length];
         require(file.read(ByteBuffer.wrap(bytes), offset) == length, "it has become shorter");
@@ -67,7 +68,7 @@ public final class TableMetadata {
     }
 
     private static void requireInFile(FileSystem.File file, long offset, long length)
-            throws IOException, UnusualTableException {
+            throws IOException, UnsupportedTableLayoutException {
         require(offset >= 0 && length <= file.size() - offset, "a block lies outside of it");
     }
 }

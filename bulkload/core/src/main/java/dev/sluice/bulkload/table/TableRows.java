@@ -1,6 +1,6 @@
 package dev.sluice.bulkload.table;
 
-import static dev.sluice.bulkload.table.UnusualTableException.require;
+import static dev.sluice.bulkload.table.UnsupportedTableLayoutException.require;
 
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
@@ -30,7 +30,7 @@ public final class TableRows {
     private long nextBlockOffset;
 
     /** Positions the iterator before the first block. The caller closes the file. */
-    public TableRows(FileSystem.File file) throws IOException, UnusualTableException {
+    public TableRows(FileSystem.File file) throws IOException, UnsupportedTableLayoutException {
         this.file = file;
         this.fileBytes = file.size();
         ByteSource footer = read(fileBytes - TableFormat.FOOTER_BYTES, TableFormat.FOOTER_BYTES);
@@ -56,7 +56,7 @@ public final class TableRows {
     }
 
     /** Moves before the first row of the next block. Returns false after the last block. */
-    public boolean nextBlock() throws IOException, UnusualTableException {
+    public boolean nextBlock() throws IOException, UnsupportedTableLayoutException {
         if (!index.hasNext()) {
             return false;
         }
@@ -70,7 +70,7 @@ public final class TableRows {
     }
 
     /** Moves to the next row of the block. Returns false after the last row. */
-    public boolean nextRow() throws UnusualTableException {
+    public boolean nextRow() throws UnsupportedTableLayoutException {
         if (!rows.hasNext()) {
             return false;
         }
@@ -106,7 +106,7 @@ public final class TableRows {
         return rows.valueLength();
     }
 
-    private ByteSource block(long offset, long length) throws IOException, UnusualTableException {
+    private ByteSource block(long offset, long length) throws IOException, UnsupportedTableLayoutException {
         require(length <= BLOCK_BYTES_MAX, "a block is large");
         ByteSource stored = read(offset, (int) length + TableFormat.TRAILER_BYTES);
         ByteSource content = new ByteSource(stored.array(), stored.skip(length), (int) length);
@@ -115,7 +115,7 @@ public final class TableRows {
         return codec == Codec.NONE.number ? content : unpack(content);
     }
 
-    private ByteSource unpack(ByteSource packed) throws UnusualTableException {
+    private ByteSource unpack(ByteSource packed) throws UnsupportedTableLayoutException {
         long length = packed.varint();
         require(length <= BLOCK_BYTES_MAX, "a block is large");
         unpacked.cut(0).extend((int) length);
@@ -131,13 +131,13 @@ public final class TableRows {
                             unpacked.length());
             require(found == length, "a block is shorter than it says");
         } catch (LZ4Exception e) {
-            throw new UnusualTableException("a block cannot be unpacked: " + e.getMessage());
+            throw new UnsupportedTableLayoutException("a block cannot be unpacked: " + e.getMessage());
         }
         return new ByteSource(unpacked.array(), 0, unpacked.length());
     }
 
     /** The result is valid until the next read. */
-    private ByteSource read(long offset, int length) throws IOException, UnusualTableException {
+    private ByteSource read(long offset, int length) throws IOException, UnsupportedTableLayoutException {
         require(offset >= 0 && offset <= fileBytes - length, "a block lies outside of it");
         if (offset < windowOffset || offset + length > windowOffset + window.length()) {
             window.cut(0).extend((int) Math.min(fileBytes - offset, Math.max(length, READ_BYTES)));

@@ -4,7 +4,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.PartitionSource;
-import dev.sluice.bulkload.work.KeyedThreads;
+import dev.sluice.bulkload.work.KeyedThreadPool;
 import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskFullException;
@@ -75,7 +75,7 @@ public final class Downloader implements AutoCloseable {
             Clock clock,
             DownloadOptions options,
             ExecutorService workers,
-            KeyedThreads readers) {
+            KeyedThreadPool readers) {
         this(files, disks, throttle, clock, options, workers, readers::of, () -> {
             workers.shutdownNow();
             readers.close();
@@ -130,8 +130,8 @@ public final class Downloader implements AutoCloseable {
                 new LoadThreads("download-"));
     }
 
-    private static KeyedThreads readers() {
-        return new KeyedThreads(new LoadThreads("store-read-"), READERS_MAX, READERS_OF_ALL_SETS_MAX);
+    private static KeyedThreadPool readers() {
+        return new KeyedThreadPool(new LoadThreads("store-read-"), READERS_MAX, READERS_OF_ALL_SETS_MAX);
     }
 
     /** Returns the reader pool of the partition's file set. */

@@ -28,11 +28,11 @@ public final class GroupRelay implements Relay {
     private static final Backoff POLL_BACKOFF = new Backoff(1, 16);
     private static final Logger LOG = LoggerFactory.getLogger(GroupRelay.class);
 
-    private final Supplier<RelayPlace> place;
+    private final Supplier<DownloadSource> place;
     private final Transport transport;
     private final Clock clock;
     private final long patienceMs;
-    private final Set<RelayPlace> givenUp = ConcurrentHashMap.newKeySet();
+    private final Set<DownloadSource> givenUp = ConcurrentHashMap.newKeySet();
 
     /** Requests a byte range from a member. Blocking. */
     public interface Transport {
@@ -40,7 +40,7 @@ public final class GroupRelay implements Relay {
     }
 
     /** Creates a relay. {@code place} returns the source last assigned by the primary, and must be thread-safe. */
-    public GroupRelay(Supplier<RelayPlace> place, Transport transport, Clock clock, long patienceMs) {
+    public GroupRelay(Supplier<DownloadSource> place, Transport transport, Clock clock, long patienceMs) {
         this.place = place;
         this.transport = transport;
         this.clock = clock;
@@ -64,14 +64,14 @@ public final class GroupRelay implements Relay {
     private Optional<StagedCopy.Part> await(
             SstFile file, long offset, int lengthMax, Predicate<StagedCopy.Part> isEnough, StopSignal stop)
             throws StoppedException {
-        RelayPlace before = RelayPlace.STORE;
+        DownloadSource before = DownloadSource.STORE;
         long movedAtMs = clock.nowMs();
         long bytesMoved = -1;
         long napMs = POLL_BACKOFF.firstMs();
         while (true) {
             stop.throwIfStopped();
-            RelayPlace now = place.get();
-            if (now instanceof RelayPlace.Store || givenUp.contains(now)) {
+            DownloadSource now = place.get();
+            if (now instanceof DownloadSource.Store || givenUp.contains(now)) {
                 return Optional.empty();
             }
             if (!now.equals(before)) {
@@ -80,7 +80,7 @@ public final class GroupRelay implements Relay {
                 bytesMoved = -1;
             }
             String failure = "";
-            if (now instanceof RelayPlace.Behind behind) {
+            if (now instanceof DownloadSource.Behind behind) {
                 try {
                     StagedCopy.Part part = transport.ask(behind.member(), file, offset, lengthMax);
                     if (isEnough.test(part)) {

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.sst.SstContent;
 import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.bulkload.table.TableRows;
-import dev.sluice.bulkload.table.UnusualTableException;
+import dev.sluice.bulkload.table.UnsupportedTableLayoutException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.data.StoredValue;
@@ -99,7 +99,7 @@ final class SstInspector {
                 throw SourceException.damaged(
                         name, "its table properties are larger than the limit of " + METADATA_BYTES_MAX + " bytes");
             }
-        } catch (UnusualTableException e) {
+        } catch (UnsupportedTableLayoutException e) {
             LOG.debug("{}: its metadata is left to RocksDB: {}", path, e.getMessage());
         }
     }
@@ -135,13 +135,14 @@ final class SstInspector {
                 }
             }
             return OptionalLong.of(checker.rows());
-        } catch (UnusualTableException e) {
+        } catch (UnsupportedTableLayoutException e) {
             LOG.debug("{}: is read by RocksDB: {}", path, e.getMessage());
             return OptionalLong.empty();
         }
     }
 
-    private static void checkBlock(TableRows rows, RowChecker checker) throws SourceException, UnusualTableException {
+    private static void checkBlock(TableRows rows, RowChecker checker)
+            throws SourceException, UnsupportedTableLayoutException {
         while (rows.nextRow()) {
             checker.check(rows.keyArray(), rows.keyLength(), rows.valueArray(), rows.valueOffset(), rows.valueLength());
         }

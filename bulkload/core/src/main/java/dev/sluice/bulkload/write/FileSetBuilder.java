@@ -89,8 +89,8 @@ public final class FileSetBuilder {
     public BuildResult build(
             RowSource rows, StopSignal stop, Consumer<BuildProgress> listener, BadRowListener badRowListener)
             throws BuildException, IOException, StoppedException {
-        SetWriter set =
-                new SetWriter(store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
+        FileSetUploader set = new FileSetUploader(
+                store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
         Files.createDirectories(options.temporaryDirectory());
         Path temporary = Files.createTempDirectory(options.temporaryDirectory(), "sluice-build-");
         ExecutorService workers = Executors.newFixedThreadPool(options.threads(), task -> {
@@ -100,7 +100,8 @@ public final class FileSetBuilder {
         });
         boolean isComplete = false;
         try (RunSet runs = new RunSet(temporary, partitionCount, plan.runBufferBytes())) {
-            Build build = new Build(set, runs, temporary, workers, stop, new BuildMeter(listener), badRowListener);
+            Build build =
+                    new Build(set, runs, temporary, workers, stop, new BuildProgressTracker(listener), badRowListener);
             try (SortBuffer ignored = build.buffer) {
                 BuildResult result = build.run(rows);
                 isComplete = true;
@@ -121,12 +122,12 @@ public final class FileSetBuilder {
 
     /** One run of the builder. */
     private final class Build {
-        private final SetWriter set;
+        private final FileSetUploader set;
         private final RunSet runs;
         private final Path temporary;
         private final ExecutorService workers;
         private final StopSignal stop;
-        private final BuildMeter meter;
+        private final BuildProgressTracker meter;
         private final BadRowListener badRowListener;
         private final SortBuffer buffer = new SortBuffer(
                 partitionCount, plan.sortBytesMax(), Runtime.getRuntime().maxMemory() / JVM_BYTES_PER_BYTE_IN_FILES);
@@ -137,12 +138,12 @@ public final class FileSetBuilder {
         private int largestRowBytes = 1;
 
         Build(
-                SetWriter set,
+                FileSetUploader set,
                 RunSet runs,
                 Path temporary,
                 ExecutorService workers,
                 StopSignal stop,
-                BuildMeter meter,
+                BuildProgressTracker meter,
                 BadRowListener badRowListener) {
             this.set = set;
             this.runs = runs;

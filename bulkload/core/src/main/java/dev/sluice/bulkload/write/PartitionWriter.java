@@ -23,14 +23,15 @@ import java.util.zip.CRC32C;
 public final class PartitionWriter {
     private static final int ROWS_BETWEEN_REPORTS = 1024;
 
-    private final SetWriter set;
+    private final FileSetUploader set;
     private final String buildName;
     private final SstOptions sst;
     private final Path directory;
-    private final BuildMeter meter;
+    private final BuildProgressTracker meter;
 
     /** Creates a writer. The build name is part of each file name, so that the files of different builds never collide. */
-    public PartitionWriter(SetWriter set, String buildName, SstOptions sst, Path directory, BuildMeter meter) {
+    public PartitionWriter(
+            FileSetUploader set, String buildName, SstOptions sst, Path directory, BuildProgressTracker meter) {
         this.set = set;
         this.buildName = buildName;
         this.sst = sst;
@@ -73,7 +74,7 @@ public final class PartitionWriter {
         private final int partitionIndex;
         private final SstWriter writer;
         private final List<SstFile> files = new ArrayList<>();
-        private final MessageDigest md5 = SmallFiles.newMd5();
+        private final MessageDigest md5 = MetadataFileWriter.newMd5();
         private final CRC32C crc = new CRC32C();
         private long rows;
 

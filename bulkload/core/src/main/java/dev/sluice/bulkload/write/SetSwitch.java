@@ -41,9 +41,9 @@ public final class SetSwitch {
     private final FileSetSource source;
     private final Patience patience;
     private final boolean hasSidecars;
-    private final SmallFiles files;
+    private final MetadataFileWriter files;
     /** Deletes files without their sidecars, because a listing returns the sidecars separately. */
-    private final SmallFiles listed;
+    private final MetadataFileWriter listed;
 
     private final long nowWallMs;
     private boolean mayBeDone;
@@ -59,8 +59,8 @@ public final class SetSwitch {
         this.source = new FileSetSource(store, location);
         this.patience = patience;
         this.hasSidecars = hasSidecars;
-        this.files = new SmallFiles(store, hasSidecars, patience);
-        this.listed = new SmallFiles(store, false, patience);
+        this.files = new MetadataFileWriter(store, hasSidecars, patience);
+        this.listed = new MetadataFileWriter(store, false, patience);
         this.nowWallMs = nowWallMs;
     }
 
@@ -317,7 +317,7 @@ public final class SetSwitch {
                 List<String> there = patience.call(() -> store.list(location.partitionPath(i)));
                 int stay = 0;
                 for (String name : there) {
-                    String file = SmallFiles.fileOf(name);
+                    String file = MetadataFileWriter.fileOf(name);
                     boolean isOldSidecar = !hasSidecars && !file.equals(name);
                     if (isOldSidecar || isNeedless(file, manifest, olderNames)) {
                         listed.deleteQuietly(location.partitionPath(i) + "/" + name);
@@ -330,7 +330,7 @@ public final class SetSwitch {
                 }
             });
             if (!hasSidecars) {
-                listed.deleteQuietly(SmallFiles.sidecar(location.infoPath()));
+                listed.deleteQuietly(MetadataFileWriter.sidecar(location.infoPath()));
             }
         } catch (IOException e) {
             LOG.warn(

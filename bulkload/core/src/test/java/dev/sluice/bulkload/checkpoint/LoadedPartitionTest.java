@@ -25,10 +25,10 @@ import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.verify.LayersVerifier;
 import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.write.BuildMeter;
+import dev.sluice.bulkload.write.BuildProgressTracker;
+import dev.sluice.bulkload.write.FileSetUploader;
+import dev.sluice.bulkload.write.MetadataFileWriter;
 import dev.sluice.bulkload.write.PartitionWriter;
-import dev.sluice.bulkload.write.SetWriter;
-import dev.sluice.bulkload.write.SmallFiles;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.LocalFileSystem;
@@ -86,8 +86,8 @@ final class LoadedPartitionTest {
         return CheckpointDirectory.location("backups", epoch, "users");
     }
 
-    private SetWriter set() {
-        return new SetWriter(store, LOADED, false, patience, 0);
+    private FileSetUploader set() {
+        return new FileSetUploader(store, LOADED, false, patience, 0);
     }
 
     /** The rows in two files. */
@@ -97,7 +97,11 @@ final class LoadedPartitionTest {
 
     private SstFile file(String name, Map<Integer, byte[]> content) throws IOException {
         try (PartitionWriter.Target target = new PartitionWriter(
-                        set(), name, SstOptions.DEFAULTS, directory.resolve("build"), new BuildMeter(progress -> {}))
+                        set(),
+                        name,
+                        SstOptions.DEFAULTS,
+                        directory.resolve("build"),
+                        new BuildProgressTracker(progress -> {}))
                 .open(0)) {
             for (Map.Entry<Integer, byte[]> row : content.entrySet()) {
                 target.add(key(row.getKey()), row.getValue());
@@ -108,7 +112,7 @@ final class LoadedPartitionTest {
 
     private Parent load(List<SstFile> files) throws IOException {
         Manifest manifest = new Manifest(files);
-        new SmallFiles(store, false, patience).put(LOADED.manifestPath(0), manifest.toJson());
+        new MetadataFileWriter(store, false, patience).put(LOADED.manifestPath(0), manifest.toJson());
         return parent(LOADED, Optional.of(manifest.digest()));
     }
 

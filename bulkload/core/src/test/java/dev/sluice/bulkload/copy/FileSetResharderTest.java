@@ -20,11 +20,11 @@ import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.write.BuildMeter;
+import dev.sluice.bulkload.write.BuildProgressTracker;
 import dev.sluice.bulkload.write.BuiltSets;
 import dev.sluice.bulkload.write.FileSetBuilder;
+import dev.sluice.bulkload.write.FileSetUploader;
 import dev.sluice.bulkload.write.PartitionWriter;
-import dev.sluice.bulkload.write.SetWriter;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.LocalFileSystem;
@@ -89,9 +89,13 @@ class FileSetResharderTest {
         int expiry = StoredValue.expiryNow(NOW_WALL_MS) + 60;
         try (LocalBlockStore store = LocalBlockStore.below(directory)) {
             FileSetSource source = new FileSetSource(store, OLD);
-            SetWriter set = new SetWriter(store, OLD, false, new Patience(new StopSignal()), NOW_WALL_MS);
+            FileSetUploader set = new FileSetUploader(store, OLD, false, new Patience(new StopSignal()), NOW_WALL_MS);
             PartitionWriter writer = new PartitionWriter(
-                    set, "made-by-another", SstOptions.DEFAULTS, directory.resolve("other"), new BuildMeter(p -> {}));
+                    set,
+                    "made-by-another",
+                    SstOptions.DEFAULTS,
+                    directory.resolve("other"),
+                    new BuildProgressTracker(p -> {}));
             try (PartitionWriter.Target partition = writer.open(0)) {
                 partition.add(
                         key, ByteBuffer.allocate(20).putInt(expiry).put(data).array());

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.build.Row;
-import dev.sluice.bulkload.pegasus.testing.WrittenBackup;
+import dev.sluice.bulkload.pegasus.testing.PegasusBackupFixture;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.data.PartitionHash;
@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class PegasusBackupTest {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final int NOW = StoredValue.expiryNow(NOW_MS);
-    private static final List<String> NAMES = WrittenBackup.NAMES;
-    private static final String CHECKPOINT = WrittenBackup.CHECKPOINT;
+    private static final List<String> NAMES = PegasusBackupFixture.NAMES;
+    private static final String CHECKPOINT = PegasusBackupFixture.CHECKPOINT;
 
     @TempDir
     private Path directory;
@@ -37,11 +37,11 @@ final class PegasusBackupTest {
     }
 
     private void backUp(ValueFormat format, int partitions) throws Exception {
-        new WrittenBackup(table(), directory, NOW).write(format, partitions);
+        new PegasusBackupFixture(table(), directory, NOW).write(format, partitions);
     }
 
     private static byte[] key(String hashKey) {
-        return WrittenBackup.key(hashKey);
+        return PegasusBackupFixture.key(hashKey);
     }
 
     private List<String> read() throws IOException {

@@ -60,7 +60,7 @@ class TableRowsTest {
         Path file = write(zeros(1, 5 << 20), codec, BLOCK_BYTES);
 
         assertThatThrownBy(() -> read(file))
-                .isInstanceOf(UnusualTableException.class)
+                .isInstanceOf(UnsupportedTableLayoutException.class)
                 .hasMessage("a block is large");
     }
 
@@ -81,7 +81,7 @@ class TableRowsTest {
 
         assertThat(ends)
                 .filteredOn(end -> end != null)
-                .hasOnlyElementsOfType(UnusualTableException.class)
+                .hasOnlyElementsOfType(UnsupportedTableLayoutException.class)
                 .extracting(Throwable::getMessage)
                 .contains(
                         "an entry is no row", "a length leads out of its block", "its blocks do not follow each other");

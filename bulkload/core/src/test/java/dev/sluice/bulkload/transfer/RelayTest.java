@@ -63,8 +63,8 @@ class RelayTest {
 
     @Test
     void theStoreIsReadOnceAndTheLastBeginsBeforeTheFirstHasAll() throws Exception {
-        second.place = new RelayPlace.Behind(first.self);
-        third.place = new RelayPlace.Behind(second.self);
+        second.place = new DownloadSource.Behind(first.self);
+        third.place = new DownloadSource.Behind(second.self);
         first.throttle.setBytesPerSecondMax(SLOW);
         Download one = first.start();
         Download two = second.start();
@@ -84,7 +84,7 @@ class RelayTest {
 
     @Test
     void whereTheRelayBreaksTheStoreIsReadFromThereOn() throws Exception {
-        second.place = new RelayPlace.Behind(first.self);
+        second.place = new DownloadSource.Behind(first.self);
         first.throttle.setBytesPerSecondMax(SLOW);
         Download one = first.start();
         Download two = second.start();
@@ -98,8 +98,8 @@ class RelayTest {
 
     @Test
     void aMemberThatDoesNotAnswerAndAPlaceThatNobodyTellsEndInTheStore() throws Exception {
-        second.place = new RelayPlace.Behind(NOBODY);
-        third.place = RelayPlace.UNKNOWN;
+        second.place = new DownloadSource.Behind(NOBODY);
+        third.place = DownloadSource.UNKNOWN;
         for (Member member : List.of(second, third)) {
             assertThat(member.run()).isInstanceOf(DownloadOutcome.Complete.class);
             assertThat(member.staged()).hasBinaryContent(content);
@@ -112,7 +112,7 @@ class RelayTest {
     void aMemberThatComesLateReadsFromAFinishedCopy() throws Exception {
         first.run();
         first.copy = new StagedCopy(files, manifest, first.directory());
-        second.place = new RelayPlace.Behind(first.self);
+        second.place = new DownloadSource.Behind(first.self);
         assertThat(second.run()).isInstanceOf(DownloadOutcome.Complete.class);
         assertThat(second.staged()).hasBinaryContent(content);
         assertThat(store.bytesRead("p/1.sst")).isEqualTo(FILE_BYTES);
@@ -121,7 +121,7 @@ class RelayTest {
     @Test
     void whatAnotherMemberHadWrongIsFetchedFromTheStore() throws Exception {
         first.run();
-        second.place = new RelayPlace.Behind(first.self);
+        second.place = new DownloadSource.Behind(first.self);
         second.flipsABit = true;
         assertThat(second.run()).isInstanceOf(DownloadOutcome.Complete.class);
         assertThat(second.staged()).hasBinaryContent(content);
@@ -155,7 +155,7 @@ class RelayTest {
                 throttle,
                 new SystemClock(),
                 new DownloadOptions(64 * 1024, 4, 2, 5, 1, 10, 0, false, 0));
-        private volatile RelayPlace place = RelayPlace.STORE;
+        private volatile DownloadSource place = DownloadSource.STORE;
         private volatile @Nullable StagedCopy copy;
         private boolean flipsABit;
 

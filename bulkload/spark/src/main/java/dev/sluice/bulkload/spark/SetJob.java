@@ -61,11 +61,11 @@ final class SetJob {
             String jobPrefix,
             long nowWallMs,
             Dataset<Row> data) {
-        StoredRows storedRows = new StoredRows(Routes.of(options.partitions()), nowWallMs);
+        StoredRowEncoder storedRows = new StoredRowEncoder(ShuffleKeys.of(options.partitions()), nowWallMs);
         // Sorting by value too makes the choice among duplicate keys independent of input order.
-        Dataset<Row> sorted = data.mapPartitions(storedRows, Encoders.row(StoredRows.SCHEMA))
-                .repartition(options.partitions(), functions.col(StoredRows.ROUTE))
-                .sortWithinPartitions(StoredRows.ROUTE, StoredRows.KEY, StoredRows.VALUE);
+        Dataset<Row> sorted = data.mapPartitions(storedRows, Encoders.row(StoredRowEncoder.SCHEMA))
+                .repartition(options.partitions(), functions.col(StoredRowEncoder.ROUTE))
+                .sortWithinPartitions(StoredRowEncoder.ROUTE, StoredRowEncoder.KEY, StoredRowEncoder.VALUE);
         Broadcast<SerializableConfiguration> sharedConf = JavaSparkContext.fromSparkContext(
                         data.sparkSession().sparkContext())
                 .broadcast(new SerializableConfiguration(conf));

@@ -69,16 +69,16 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
                 int route = 0;
                 for (long count = 1; rows.hasNext(); count++) {
                     Row row = rows.next();
-                    byte[] key = row.getAs(StoredRows.KEY_AT);
-                    if (output == null || route != row.getInt(StoredRows.ROUTE_AT)) {
+                    byte[] key = row.getAs(StoredRowEncoder.KEY_AT);
+                    if (output == null || route != row.getInt(StoredRowEncoder.ROUTE_AT)) {
                         if (output != null) {
                             written.add(output.finish().toRow());
                             output.close();
                         }
-                        route = row.getInt(StoredRows.ROUTE_AT);
+                        route = row.getInt(StoredRowEncoder.ROUTE_AT);
                         output = begin(key);
                     }
-                    output.add(key, row.getAs(StoredRows.VALUE_AT));
+                    output.add(key, row.getAs(StoredRowEncoder.VALUE_AT));
                     if (count % ROWS_BETWEEN_CHECKS == 0) {
                         requireWanted();
                     }

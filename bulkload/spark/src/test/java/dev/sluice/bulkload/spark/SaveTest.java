@@ -277,7 +277,7 @@ class SaveTest {
 
     @Test
     void eachPartitionHasASparkPartitionOfItsOwn() {
-        int[] routes = Routes.of(50);
+        int[] routes = ShuffleKeys.of(50);
         List<Row> rows = Arrays.stream(routes).mapToObj(RowFactory::create).toList();
         List<Integer> sentTo = data(rows, DataTypes.IntegerType)
                 .toDF("route")

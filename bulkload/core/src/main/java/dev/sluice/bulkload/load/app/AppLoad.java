@@ -87,7 +87,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     private AppLoad moved(AppEvent event) {
-        return phase.on(event) instanceof Ruling.Go go ? with(go.next(), partitions) : this;
+        return phase.on(event) instanceof PhaseTransition.Go go ? with(go.next(), partitions) : this;
     }
 
     public long loadId() {
@@ -130,22 +130,23 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     /** Handles an operator's pause, restart or cancel. {@code appName} is used in the refusal message. */
-    public Verdict decide(AppEvent.Kind control, String appName) {
-        Ruling ruling = phase.on(AppEvent.of(control));
-        if (ruling instanceof Ruling.Go go) {
-            return Verdict.accept(List.of(new Moved(go.next())));
+    public LoadCommandResult decide(AppEvent.Kind control, String appName) {
+        PhaseTransition ruling = phase.on(AppEvent.of(control));
+        if (ruling instanceof PhaseTransition.Go go) {
+            return LoadCommandResult.accept(List.of(new Moved(go.next())));
         }
-        if (ruling instanceof Ruling.Refuse refusal) {
+        if (ruling instanceof PhaseTransition.Refuse refusal) {
             if (!phase.isLoading()) {
-                return Verdict.refuse(refusal.code(), "app(" + appName + ") is not executing bulk load");
+                return LoadCommandResult.refuse(refusal.code(), "app(" + appName + ") is not executing bulk load");
             }
             String verb =
                     control == AppEvent.Kind.PAUSE ? "pause" : control == AppEvent.Kind.RESTART ? "restart" : "cancel";
             String hint = "can not " + verb + " bulk load for app(" + appName
                     + ") with status(replication::bulk_load_status::" + phase.status() + ")";
-            return Verdict.refuse(refusal.code(), refusal.reason().isEmpty() ? hint : hint + ": " + refusal.reason());
+            return LoadCommandResult.refuse(
+                    refusal.code(), refusal.reason().isEmpty() ? hint : hint + ": " + refusal.reason());
         }
-        return Verdict.accept(List.of());
+        return LoadCommandResult.accept(List.of());
     }
 
     /**
@@ -231,7 +232,7 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     private List<LoadChange> moveBy(AppEvent event) {
-        return phase.on(event) instanceof Ruling.Go go ? List.of(new Moved(go.next())) : List.of();
+        return phase.on(event) instanceof PhaseTransition.Go go ? List.of(new Moved(go.next())) : List.of();
     }
 
     /** Whether a learner may become a member. While the load is being published, the learner must have staged it. */
@@ -244,9 +245,9 @@ public record AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partiti
     }
 
     /** Returns the refusal of a new load while this load is in progress, or null if a new load may start. */
-    public @Nullable Verdict refuseStart(String appName) {
+    public @Nullable LoadCommandResult refuseStart(String appName) {
         return phase.isLoading()
-                ? Verdict.refuse(ErrorCode.ERR_BUSY, "app(" + appName + ") is already executing bulk load")
+                ? LoadCommandResult.refuse(ErrorCode.ERR_BUSY, "app(" + appName + ") is already executing bulk load")
                 : null;
     }
 }

@@ -27,7 +27,7 @@ public sealed interface AppPhase {
     LoadGoal goal();
 
     /** Returns the transition for an event in this phase. */
-    Ruling on(AppEvent event);
+    PhaseTransition on(AppEvent event);
 
     /** False once the load has ended and only its result remains. */
     default boolean isLoading() {
@@ -58,15 +58,15 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case PAUSE -> Ruling.go(new Pausing());
-                case CANCEL, FORCE_CANCEL -> Ruling.go(CleaningUp.canceled("canceled by an operator"));
-                case APP_DROPPED -> Ruling.go(CleaningUp.canceled("the app was dropped"));
-                case SOURCE_FAILED -> Ruling.go(CleaningUp.failed(event.error()));
-                case ALL_STAGED -> Ruling.go(new Downloaded());
-                case RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
-                case STEPPED_BACK, PUBLISH, ALL_PUBLISHED, ALL_PAUSED, ALL_CLEAN -> Ruling.stay();
+                case PAUSE -> PhaseTransition.go(new Pausing());
+                case CANCEL, FORCE_CANCEL -> PhaseTransition.go(CleaningUp.canceled("canceled by an operator"));
+                case APP_DROPPED -> PhaseTransition.go(CleaningUp.canceled("the app was dropped"));
+                case SOURCE_FAILED -> PhaseTransition.go(CleaningUp.failed(event.error()));
+                case ALL_STAGED -> PhaseTransition.go(new Downloaded());
+                case RESTART -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                case STEPPED_BACK, PUBLISH, ALL_PUBLISHED, ALL_PAUSED, ALL_CLEAN -> PhaseTransition.stay();
             };
         }
     }
@@ -85,15 +85,15 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case STEPPED_BACK -> Ruling.go(new Downloading());
-                case PUBLISH -> Ruling.go(new Ingesting(event.epoch()));
-                case CANCEL, FORCE_CANCEL -> Ruling.go(CleaningUp.canceled("canceled by an operator"));
-                case APP_DROPPED -> Ruling.go(CleaningUp.canceled("the app was dropped"));
-                case SOURCE_FAILED -> Ruling.go(CleaningUp.failed(event.error()));
-                case PAUSE, RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
-                case ALL_STAGED, ALL_PUBLISHED, ALL_PAUSED, ALL_CLEAN -> Ruling.stay();
+                case STEPPED_BACK -> PhaseTransition.go(new Downloading());
+                case PUBLISH -> PhaseTransition.go(new Ingesting(event.epoch()));
+                case CANCEL, FORCE_CANCEL -> PhaseTransition.go(CleaningUp.canceled("canceled by an operator"));
+                case APP_DROPPED -> PhaseTransition.go(CleaningUp.canceled("the app was dropped"));
+                case SOURCE_FAILED -> PhaseTransition.go(CleaningUp.failed(event.error()));
+                case PAUSE, RESTART -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                case ALL_STAGED, ALL_PUBLISHED, ALL_PAUSED, ALL_CLEAN -> PhaseTransition.stay();
             };
         }
     }
@@ -116,13 +116,13 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case ALL_PUBLISHED -> Ruling.go(CleaningUp.succeeded(epoch));
-                case PAUSE, RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
-                case CANCEL, FORCE_CANCEL -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, CleaningUp.PUBLISHED);
+                case ALL_PUBLISHED -> PhaseTransition.go(CleaningUp.succeeded(epoch));
+                case PAUSE, RESTART -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                case CANCEL, FORCE_CANCEL -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, CleaningUp.PUBLISHED);
                 case ALL_STAGED, STEPPED_BACK, PUBLISH, SOURCE_FAILED, ALL_PAUSED, ALL_CLEAN, APP_DROPPED ->
-                    Ruling.stay();
+                    PhaseTransition.stay();
             };
         }
     }
@@ -141,14 +141,14 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case ALL_PAUSED -> Ruling.go(new Paused());
-                case CANCEL, FORCE_CANCEL -> Ruling.go(CleaningUp.canceled("canceled by an operator"));
-                case APP_DROPPED -> Ruling.go(CleaningUp.canceled("the app was dropped"));
-                case SOURCE_FAILED -> Ruling.go(CleaningUp.failed(event.error()));
-                case PAUSE, RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
-                case ALL_STAGED, STEPPED_BACK, PUBLISH, ALL_PUBLISHED, ALL_CLEAN -> Ruling.stay();
+                case ALL_PAUSED -> PhaseTransition.go(new Paused());
+                case CANCEL, FORCE_CANCEL -> PhaseTransition.go(CleaningUp.canceled("canceled by an operator"));
+                case APP_DROPPED -> PhaseTransition.go(CleaningUp.canceled("the app was dropped"));
+                case SOURCE_FAILED -> PhaseTransition.go(CleaningUp.failed(event.error()));
+                case PAUSE, RESTART -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                case ALL_STAGED, STEPPED_BACK, PUBLISH, ALL_PUBLISHED, ALL_CLEAN -> PhaseTransition.stay();
             };
         }
     }
@@ -167,14 +167,14 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case RESTART -> Ruling.go(new Downloading());
-                case CANCEL, FORCE_CANCEL -> Ruling.go(CleaningUp.canceled("canceled by an operator"));
-                case APP_DROPPED -> Ruling.go(CleaningUp.canceled("the app was dropped"));
-                case PAUSE -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                case RESTART -> PhaseTransition.go(new Downloading());
+                case CANCEL, FORCE_CANCEL -> PhaseTransition.go(CleaningUp.canceled("canceled by an operator"));
+                case APP_DROPPED -> PhaseTransition.go(CleaningUp.canceled("the app was dropped"));
+                case PAUSE -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
                 case ALL_STAGED, STEPPED_BACK, PUBLISH, ALL_PUBLISHED, SOURCE_FAILED, ALL_PAUSED, ALL_CLEAN ->
-                    Ruling.stay();
+                    PhaseTransition.stay();
             };
         }
     }
@@ -214,16 +214,18 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case ALL_CLEAN -> Ruling.go(new Ended(result, reason, epoch));
-                case CANCEL -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, isPublished() ? PUBLISHED : "");
+                case ALL_CLEAN -> PhaseTransition.go(new Ended(result, reason, epoch));
+                case CANCEL -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, isPublished() ? PUBLISHED : "");
                 // The load is already being aborted.
                 case FORCE_CANCEL ->
-                    isPublished() ? Ruling.refuse(ErrorCode.ERR_INVALID_STATE, PUBLISHED) : Ruling.stay();
-                case PAUSE, RESTART -> Ruling.refuse(ErrorCode.ERR_INVALID_STATE, "");
+                    isPublished()
+                            ? PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, PUBLISHED)
+                            : PhaseTransition.stay();
+                case PAUSE, RESTART -> PhaseTransition.refuse(ErrorCode.ERR_INVALID_STATE, "");
                 case ALL_STAGED, STEPPED_BACK, PUBLISH, ALL_PUBLISHED, SOURCE_FAILED, ALL_PAUSED, APP_DROPPED ->
-                    Ruling.stay();
+                    PhaseTransition.stay();
             };
         }
     }
@@ -253,9 +255,9 @@ public sealed interface AppPhase {
         }
 
         @Override
-        public Ruling on(AppEvent event) {
+        public PhaseTransition on(AppEvent event) {
             return switch (event.kind()) {
-                case PAUSE, RESTART, CANCEL, FORCE_CANCEL -> Ruling.refuse(ErrorCode.ERR_INACTIVE_STATE, "");
+                case PAUSE, RESTART, CANCEL, FORCE_CANCEL -> PhaseTransition.refuse(ErrorCode.ERR_INACTIVE_STATE, "");
                 case ALL_STAGED,
                         STEPPED_BACK,
                         PUBLISH,
@@ -263,7 +265,7 @@ public sealed interface AppPhase {
                         SOURCE_FAILED,
                         ALL_PAUSED,
                         ALL_CLEAN,
-                        APP_DROPPED -> Ruling.stay();
+                        APP_DROPPED -> PhaseTransition.stay();
             };
         }
     }

@@ -1,16 +1,16 @@
 package dev.sluice.bulkload.load.group;
 
 import dev.sluice.bulkload.load.LoadOrder;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
 
 /** An action that the driver performs for a primary's {@link GroupLoad}. */
 public sealed interface GroupEffect {
     /** Send a member or learner its order and download source. The reply goes to {@link GroupLoad#onReport}. */
-    record Tell(HostPort member, LoadOrder order, RelayPlace place) implements GroupEffect {}
+    record Tell(HostPort member, LoadOrder order, DownloadSource place) implements GroupEffect {}
 
     /** Set the primary's own download source. */
-    record ReadAt(RelayPlace place) implements GroupEffect {}
+    record ReadAt(DownloadSource place) implements GroupEffect {}
 
     /** Propose the publish, and call {@link GroupLoad#onProposalEnded} on completion. */
     record Propose(LoadOrder order, long attempt) implements GroupEffect {}

@@ -2,7 +2,7 @@ package dev.sluice.bulkload.load.group;
 
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.MemberReport;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
@@ -185,7 +185,7 @@ public record GroupLoad(
     }
 
     private GroupEffect.Tell tellOf(HostPort member, GroupView view) {
-        return new GroupEffect.Tell(member, order, view.isRelayed() ? relay.placeOf(member) : RelayPlace.STORE);
+        return new GroupEffect.Tell(member, order, view.isRelayed() ? relay.placeOf(member) : DownloadSource.STORE);
     }
 
     private GroupLoad with(GroupPhase nextPhase, LoadOrder wanted, Map<HostPort, MemberReport> known) {

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.load.group;
 
 import dev.sluice.bulkload.load.LoadOrder;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.Ballot;
 
 /**
@@ -11,4 +11,4 @@ import dev.sluice.common.Ballot;
  * @param sequence within a ballot, the highest sequence wins
  * @param place the source from which the receiver downloads the files
  */
-public record GroupOrder(Ballot ballot, long sequence, RelayPlace place, LoadOrder order) {}
+public record GroupOrder(Ballot ballot, long sequence, DownloadSource place, LoadOrder order) {}

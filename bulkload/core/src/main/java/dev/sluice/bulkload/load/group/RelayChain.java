@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.load.group;
 
 import dev.sluice.bulkload.load.member.MemberReport;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.ArrayList;
@@ -50,11 +50,11 @@ public record RelayChain(List<HostPort> members) {
     }
 
     /** Returns the member's download source. */
-    public RelayPlace placeOf(HostPort member) {
+    public DownloadSource placeOf(HostPort member) {
         int index = members.indexOf(member);
         if (index < 0) {
-            return RelayPlace.UNKNOWN;
+            return DownloadSource.UNKNOWN;
         }
-        return index == 0 ? RelayPlace.STORE : new RelayPlace.Behind(members.get(index - 1));
+        return index == 0 ? DownloadSource.STORE : new DownloadSource.Behind(members.get(index - 1));
     }
 }

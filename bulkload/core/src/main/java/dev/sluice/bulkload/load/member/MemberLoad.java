@@ -18,44 +18,44 @@ import java.util.function.Function;
  * @param preparedLoadId id of the load whose publish the engine was asked to prepare; 0 for none
  * @param failures consecutive failures of the load that failed last
  */
-public record MemberLoad(MemberState state, Optional<LoadOrder> order, long preparedLoadId, Failures failures) {
+public record MemberLoad(MemberState state, Optional<LoadOrder> order, long preparedLoadId, LoadRetryBackoff failures) {
     /** Interval for reconsidering a permanent failure and for retrying a failed deletion. */
     private static final long RETRY_MS = 3_000;
     /** How long to wait for the publish mutation's notification before assuming that the publish came with a RocksDB checkpoint. */
     private static final long PUBLISHED_CHECK_MS = 300;
 
     /** Returns the initial state of a starting replica, from the state found on its disk. */
-    public static MemberLoad begin(MemberState found, ReplicaFacts replica) {
+    public static MemberLoad begin(MemberState found, ReplicaLoadView replica) {
         long published = replica.publishedLoadId();
         MemberState state = published > 0 && published >= found.loadId()
                 ? found.onPublished(published, 0).next()
                 : found;
-        return new MemberLoad(state, Optional.empty(), 0, Failures.NONE);
+        return new MemberLoad(state, Optional.empty(), 0, LoadRetryBackoff.NONE);
     }
 
     // ---- Events: orders and role changes
 
     /** Handles an order from the meta leader or the primary. */
-    public Outcome onOrder(LoadOrder wanted, ReplicaFacts replica) {
+    public MemberLoadOutcome onOrder(LoadOrder wanted, ReplicaLoadView replica) {
         Course course = new Course(withOrder(Optional.of(wanted)));
         course.obey(replica);
         course.prepareIfStaged();
         // The mutation normally reports the publish, but not if the publish came with a RocksDB checkpoint.
         if (isPublishedBy(wanted, replica) && course.state().phase() == MemberPhase.STAGED) {
-            course.effects.add(new Effect.SetTimer(PUBLISHED_CHECK_MS, new Timer.LookForPublish()));
+            course.effects.add(new MemberEffect.SetTimer(PUBLISHED_CHECK_MS, new MemberTimer.LookForPublish()));
         }
         return course.end();
     }
 
     /** Handles an order from the meta leader while the replica belongs to no group. */
-    public Outcome onOrderAlone(LoadOrder wanted, ReplicaFacts replica) {
+    public MemberLoadOutcome onOrderAlone(LoadOrder wanted, ReplicaLoadView replica) {
         Course course = new Course(withOrder(Optional.of(withoutWork(wanted))));
         course.obey(replica);
         return course.end();
     }
 
     /** Handles a change of the replica's role or of the group's membership. */
-    public Outcome onViewChanged(ReplicaFacts replica) {
+    public MemberLoadOutcome onViewChanged(ReplicaLoadView replica) {
         Course course = new Course(replica.isInGroup() ? this : withOrder(order.map(MemberLoad::withoutWork)));
         // A former learner may now execute the order it deferred.
         if (!replica.isLearner()) {
@@ -67,17 +67,17 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
     // ---- Events: storage engine
 
     /** The engine has applied the publish of that load. */
-    public Outcome onPublished(long loadId, long decree, ReplicaFacts replica) {
+    public MemberLoadOutcome onPublished(long loadId, long decree, ReplicaLoadView replica) {
         return after(state -> state.onPublished(loadId, decree), replica);
     }
 
     /** All mutations up to the given decree are durable. */
-    public Outcome onDurable(long decree, ReplicaFacts replica) {
+    public MemberLoadOutcome onDurable(long decree, ReplicaLoadView replica) {
         return after(state -> state.onDurable(decree), replica);
     }
 
     /** Checks whether the publish came with a RocksDB checkpoint. */
-    private Outcome lookForPublish(ReplicaFacts replica) {
+    private MemberLoadOutcome lookForPublish(ReplicaLoadView replica) {
         long published = replica.publishedLoadId();
         if (published == 0 || published < state.loadId() || state.phase() == MemberPhase.PUBLISHED) {
             return new Course(this).end();
@@ -88,7 +88,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         course.take(course.state().onPublished(published, applied));
         course.take(course.state().onDurable(replica.durableDecree()));
         // Flush explicitly: without further writes, nothing else may trigger a flush.
-        course.effects.add(new Effect.Flush(applied));
+        course.effects.add(new MemberEffect.Flush(applied));
         course.obey(replica);
         return course.end();
     }
@@ -96,43 +96,45 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
     // ---- Events: timers
 
     /** A timer has fired. */
-    public Outcome onTimer(Timer timer, ReplicaFacts replica) {
-        if (timer instanceof Timer.Retry retry) {
+    public MemberLoadOutcome onTimer(MemberTimer timer, ReplicaLoadView replica) {
+        if (timer instanceof MemberTimer.Retry retry) {
             return retry(retry.failed(), replica);
         }
-        return timer instanceof Timer.DeleteAgain delete ? deleteAgain(delete.upToLoadId()) : lookForPublish(replica);
+        return timer instanceof MemberTimer.DeleteAgain delete
+                ? deleteAgain(delete.upToLoadId())
+                : lookForPublish(replica);
     }
 
     // ---- Events: background work
 
     /** A slot was granted, or background work has progressed or ended. */
-    public Outcome onWork(Function<MemberState, Step> event) {
+    public MemberLoadOutcome onWork(Function<MemberState, MemberTransition> event) {
         Course course = new Course(this);
         course.take(event.apply(state));
         return course.end();
     }
 
     /** The files of all loads up to the given id have been deleted. */
-    public Outcome onDeleted(long upToLoadId, ReplicaFacts replica) {
+    public MemberLoadOutcome onDeleted(long upToLoadId, ReplicaLoadView replica) {
         return after(state -> state.onDeleted(upToLoadId), replica);
     }
 
     /** Deleting the files failed or is not yet possible. */
-    public Outcome onNotDeleted(long upToLoadId) {
+    public MemberLoadOutcome onNotDeleted(long upToLoadId) {
         Course course = new Course(this);
-        course.effects.add(new Effect.SetTimer(RETRY_MS, new Timer.DeleteAgain(upToLoadId)));
+        course.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.DeleteAgain(upToLoadId)));
         return course.end();
     }
 
-    private Outcome deleteAgain(long upToLoadId) {
+    private MemberLoadOutcome deleteAgain(long upToLoadId) {
         Course course = new Course(this);
-        if (state instanceof OnTheWay.CleaningUp) {
-            course.effects.add(new Effect.Delete(upToLoadId));
+        if (state instanceof StagingInProgress.CleaningUp) {
+            course.effects.add(new MemberEffect.Delete(upToLoadId));
         }
         return course.end();
     }
 
-    private Outcome retry(AtRest.Failed failed, ReplicaFacts replica) {
+    private MemberLoadOutcome retry(InactiveMemberState.Failed failed, ReplicaLoadView replica) {
         Course course = new Course(this);
         if (!state.equals(failed)) {
             return course.end();
@@ -144,7 +146,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             course.obey(replica);
         } else {
             // No event signals the end of what prevents the retry, such as a pause, so poll.
-            course.effects.add(new Effect.SetTimer(RETRY_MS, new Timer.Retry(failed)));
+            course.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.Retry(failed)));
         }
         return course.end();
     }
@@ -173,10 +175,10 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     /** Whether a load has started and is neither published nor cleaned up. A failed load counts, because it may be retried. */
     public boolean isRunning() {
-        return !(state instanceof AtRest.Idle
-                || state instanceof AtRest.Leftover
-                || state instanceof AtRest.Published
-                || state instanceof OnTheWay.CleaningUp);
+        return !(state instanceof InactiveMemberState.Idle
+                || state instanceof InactiveMemberState.Leftover
+                || state instanceof InactiveMemberState.Published
+                || state instanceof StagingInProgress.CleaningUp);
     }
 
     /** Whether a rollback is in progress, so that an older generation may become current. */
@@ -187,7 +189,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     /** Returns the node-local reason why the load failed on this replica; empty if it has not failed or would fail on any node. */
     public Optional<String> findFaultOfNode() {
-        return state instanceof AtRest.Failed failed && failed.ofNode()
+        return state instanceof InactiveMemberState.Failed failed && failed.ofNode()
                 ? Optional.of("load " + failed.loadId() + ": " + failed.message())
                 : Optional.empty();
     }
@@ -199,17 +201,17 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         return wanted.wantsStaged() ? wanted.withGoal(LoadGoal.PAUSE) : wanted;
     }
 
-    private static boolean isPublishedBy(LoadOrder wanted, ReplicaFacts replica) {
+    private static boolean isPublishedBy(LoadOrder wanted, ReplicaLoadView replica) {
         return wanted.loadId() > 0 && replica.publishedLoadId() >= wanted.loadId();
     }
 
     /** Whether the staged files must be kept regardless of the order, because the log or a learner's catch-up may need them. */
-    private boolean keepsStaged(LoadOrder wanted, ReplicaFacts replica) {
+    private boolean keepsStaged(LoadOrder wanted, ReplicaLoadView replica) {
         boolean mayBeTaught = replica.isLearner() && wanted.goal() == LoadGoal.CLEAN_UP && wanted.loadId() == 0;
         return state.phase() == MemberPhase.STAGED && (mayBeTaught || replica.awaitsPublish(state.loadId()));
     }
 
-    private Outcome after(Function<MemberState, Step> event, ReplicaFacts replica) {
+    private MemberLoadOutcome after(Function<MemberState, MemberTransition> event, ReplicaLoadView replica) {
         Course course = new Course(this);
         course.take(event.apply(state));
         course.obey(replica);
@@ -232,7 +234,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
     /** Accumulates the state changes and effects of one event. */
     private static final class Course {
         private final List<MemberState> passed = new ArrayList<>();
-        private final List<Effect> effects = new ArrayList<>();
+        private final List<MemberEffect> effects = new ArrayList<>();
         private MemberLoad now;
 
         Course(MemberLoad begin) {
@@ -243,7 +245,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             return now.state;
         }
 
-        void take(Step step) {
+        void take(MemberTransition step) {
             boolean isNew = !step.next().equals(now.state);
             effects.addAll(step.effects());
             if (!isNew) {
@@ -251,15 +253,15 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             }
             passed.add(step.next());
             now = now.withState(step.next());
-            if (step.next() instanceof AtRest.Failed failed) {
-                effects.add(new Effect.SetTimer(now.failures.pauseMs(failed), new Timer.Retry(failed)));
+            if (step.next() instanceof InactiveMemberState.Failed failed) {
+                effects.add(new MemberEffect.SetTimer(now.failures.pauseMs(failed), new MemberTimer.Retry(failed)));
             } else {
                 prepareIfStaged();
             }
         }
 
         /** Executes the latest order as far as the replica's state allows. */
-        void obey(ReplicaFacts replica) {
+        void obey(ReplicaLoadView replica) {
             LoadOrder wanted = now.order.orElse(null);
             if (wanted == null || now.keepsStaged(wanted, replica)) {
                 return;
@@ -280,12 +282,12 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
             LoadOrder wanted = now.order.orElse(LoadOrder.NOTHING);
             if (now.isToPublish() && now.preparedLoadId < wanted.loadId()) {
                 now = now.prepared(wanted.loadId());
-                effects.add(new Effect.Prepare(wanted));
+                effects.add(new MemberEffect.Prepare(wanted));
             }
         }
 
-        Outcome end() {
-            return new Outcome(now, passed, effects);
+        MemberLoadOutcome end() {
+            return new MemberLoadOutcome(now, passed, effects);
         }
     }
 }

@@ -42,16 +42,16 @@ public record MemberReport(
     public static MemberReport of(
             MemberLoad load,
             @Nullable DownloadProgress progress,
-            NodeHints node,
+            NodeDelayReasons node,
             long changeSequence,
             long incarnation) {
         MemberState state = load.state();
         FileTotals totals = state.totals();
         boolean all = state.phase() == MemberPhase.STAGED || state.phase() == MemberPhase.PUBLISHED;
-        boolean fetching = state instanceof OnTheWay.Fetching;
-        AtRest.Failed failed = state instanceof AtRest.Failed failure ? failure : null;
+        boolean fetching = state instanceof StagingInProgress.Fetching;
+        InactiveMemberState.Failed failed = state instanceof InactiveMemberState.Failed failure ? failure : null;
         String message = state.message();
-        if (state instanceof OnTheWay.Waiting) {
+        if (state instanceof StagingInProgress.Waiting) {
             message += node.ofWaiting();
         } else if (failed != null && !load.failures().hint().isEmpty()) {
             message += " (" + load.failures().hint() + ")";
@@ -70,7 +70,7 @@ public record MemberReport(
                 failed != null && failed.ofNode(),
                 message,
                 totals.digest(),
-                state instanceof AtRest.Staged staged && staged.fullChecks(),
+                state instanceof InactiveMemberState.Staged staged && staged.fullChecks(),
                 changeSequence,
                 incarnation);
     }

@@ -12,7 +12,7 @@ import dev.sluice.wire.internal.MemberPhase;
  *
  * <p>Background work is identified by an attempt number. Events from an earlier attempt are ignored, as are orders for an earlier load.
  */
-public sealed interface MemberState permits AtRest, OnTheWay {
+public sealed interface MemberState permits InactiveMemberState, StagingInProgress {
     /** Id of the load; 0 for none. */
     long loadId();
 
@@ -30,35 +30,35 @@ public sealed interface MemberState permits AtRest, OnTheWay {
     String message();
 
     /** Handles the current order for this replica. */
-    Step onOrder(LoadOrder order);
+    MemberTransition onOrder(LoadOrder order);
 
     /** The requested download slot was granted. */
-    default Step onSlot() {
-        return Step.to(this, new Effect.ReleaseSlot());
+    default MemberTransition onSlot() {
+        return MemberTransition.to(this, new MemberEffect.ReleaseSlot());
     }
 
     /** The manifest was read. */
-    default Step onManifest(long ofAttempt, FileTotals totals) {
-        return Step.to(this);
+    default MemberTransition onManifest(long ofAttempt, FileTotals totals) {
+        return MemberTransition.to(this);
     }
 
     /** All files are on disk. */
-    default Step onFetched(long ofAttempt) {
-        return Step.to(this);
+    default MemberTransition onFetched(long ofAttempt) {
+        return MemberTransition.to(this);
     }
 
     /** All files are verified and durably marked as staged. */
-    default Step onVerified(long ofAttempt) {
-        return Step.to(this);
+    default MemberTransition onVerified(long ofAttempt) {
+        return MemberTransition.to(this);
     }
 
     /** Work ended with an error. */
-    default Step onFailed(long ofAttempt, LoadError error, boolean ofNode) {
-        return Step.to(this);
+    default MemberTransition onFailed(long ofAttempt, LoadError error, boolean ofNode) {
+        return MemberTransition.to(this);
     }
 
     /** Handles the result of the generation lookup. A rollback is all or nothing, so a generation missing on one replica fails the load. */
-    default Step onLookedFor(long ofAttempt, long generation, boolean isKept) {
+    default MemberTransition onLookedFor(long ofAttempt, long generation, boolean isKept) {
         String gone = "generation " + generation + " is not kept any more; the app cannot be rolled back to it";
         return isKept
                 ? onVerified(ofAttempt)
@@ -66,8 +66,8 @@ public sealed interface MemberState permits AtRest, OnTheWay {
     }
 
     /** Work ended because it was canceled. */
-    default Step onStopped(long ofAttempt) {
-        return Step.to(this);
+    default MemberTransition onStopped(long ofAttempt) {
+        return MemberTransition.to(this);
     }
 
     /**
@@ -75,21 +75,21 @@ public sealed interface MemberState permits AtRest, OnTheWay {
      *
      * @param decree decree of the publish; 0 if it is already durable
      */
-    Step onPublished(long ofLoadId, long decree);
+    MemberTransition onPublished(long ofLoadId, long decree);
 
     /** All mutations up to the given decree are durable. */
-    default Step onDurable(long decree) {
-        return Step.to(this);
+    default MemberTransition onDurable(long decree) {
+        return MemberTransition.to(this);
     }
 
     /** The retry delay after a failure has elapsed. */
-    default Step onRetry() {
-        return Step.to(this);
+    default MemberTransition onRetry() {
+        return MemberTransition.to(this);
     }
 
     /** The files of all loads up to the given id have been deleted. */
-    default Step onDeleted(long upToLoadId) {
-        return Step.to(this);
+    default MemberTransition onDeleted(long upToLoadId) {
+        return MemberTransition.to(this);
     }
 
     /** The totals from the manifest; unknown until it has been read. */
@@ -99,16 +99,16 @@ public sealed interface MemberState permits AtRest, OnTheWay {
 
     /** The initial state, before any order. */
     static MemberState idle() {
-        return new AtRest.Idle(0, 0);
+        return new InactiveMemberState.Idle(0, 0);
     }
 
     /** The state of a replica that finds a fully staged load on disk at startup. */
     static MemberState foundStaged(long loadId, FileTotals totals, boolean fullChecks) {
-        return new AtRest.Staged(loadId, 0, totals, fullChecks);
+        return new InactiveMemberState.Staged(loadId, 0, totals, fullChecks);
     }
 
     /** The state of a replica that finds a partially downloaded load on disk at startup. */
     static MemberState foundPart(long loadId) {
-        return new AtRest.Leftover(loadId, 0);
+        return new InactiveMemberState.Leftover(loadId, 0);
     }
 }

@@ -7,34 +7,40 @@ import dev.sluice.bulkload.load.LoadOrder;
 final class OrderRules {
     private OrderRules() {}
 
-    static Step begin(LoadOrder order, long attempt) {
+    static MemberTransition begin(LoadOrder order, long attempt) {
         return switch (order.goal()) {
             case DOWNLOAD, PUBLISH ->
                 order.isRollback()
                         ? lookForGeneration(order, attempt + 1)
-                        : Step.to(new OnTheWay.Waiting(order, attempt), new Effect.RequestSlot(order));
-            case PAUSE -> Step.to(new AtRest.Paused(order, attempt));
+                        : MemberTransition.to(
+                                new StagingInProgress.Waiting(order, attempt), new MemberEffect.RequestSlot(order));
+            case PAUSE -> MemberTransition.to(new InactiveMemberState.Paused(order, attempt));
             case CLEAN_UP ->
-                Step.to(new OnTheWay.CleaningUp(order.loadId(), attempt, order), new Effect.Delete(order.loadId()));
+                MemberTransition.to(
+                        new StagingInProgress.CleaningUp(order.loadId(), attempt, order),
+                        new MemberEffect.Delete(order.loadId()));
         };
     }
 
     /** A rollback downloads nothing. It only verifies that the generation is retained. */
-    static Step lookForGeneration(LoadOrder order, long attempt) {
+    static MemberTransition lookForGeneration(LoadOrder order, long attempt) {
         FileTotals nothing = new FileTotals(order.manifestDigest(), 0, 0);
         return check(order, attempt, nothing, order.hasFullChecks());
     }
 
     /** Starts the verification. */
-    static Step check(LoadOrder order, long attempt, FileTotals totals, boolean fullChecks) {
-        return Step.to(
-                new OnTheWay.Verifying(order, attempt, totals, fullChecks),
-                order.isRollback() ? new Effect.LookForGeneration(order, attempt) : new Effect.Verify(order, attempt));
+    static MemberTransition check(LoadOrder order, long attempt, FileTotals totals, boolean fullChecks) {
+        return MemberTransition.to(
+                new StagingInProgress.Verifying(order, attempt, totals, fullChecks),
+                order.isRollback()
+                        ? new MemberEffect.LookForGeneration(order, attempt)
+                        : new MemberEffect.Verify(order, attempt));
     }
 
     /** Deletes the files of an earlier load, then executes the order. */
-    static Step replace(long oldLoadId, LoadOrder order, long attempt) {
-        return Step.to(new OnTheWay.CleaningUp(oldLoadId, attempt, order), new Effect.Delete(oldLoadId));
+    static MemberTransition replace(long oldLoadId, LoadOrder order, long attempt) {
+        return MemberTransition.to(
+                new StagingInProgress.CleaningUp(oldLoadId, attempt, order), new MemberEffect.Delete(oldLoadId));
     }
 
     /** Whether the order is stale. A load never resumes after its cleanup was ordered, so an order to resume it must be older. */

@@ -2,9 +2,9 @@
  * The state machine of a single replica in a load.
  *
  * <p>Start with {@link dev.sluice.bulkload.load.member.MemberLoad}. It takes an event and returns an {@link
- * dev.sluice.bulkload.load.member.Outcome}: the next state and the effects for the driver. {@link
+ * dev.sluice.bulkload.load.member.MemberLoadOutcome}: the next state and the effects for the driver. {@link
  * dev.sluice.bulkload.load.member.MemberState} is the replica's progress, {@link dev.sluice.bulkload.load.member.StagingRules} decides how
- * its files are processed, and {@link dev.sluice.bulkload.load.member.Failures} computes the retry backoff. {@code transitions-member.txt}
+ * its files are processed, and {@link dev.sluice.bulkload.load.member.LoadRetryBackoff} computes the retry backoff. {@code transitions-member.txt}
  * lists every event in every state.
  *
  * <p>Summary of the transitions caused by orders and by background work (from, to, events):

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.group.GroupOrder;
 import dev.sluice.bulkload.load.group.GroupProgress;
 import dev.sluice.bulkload.load.member.MemberReport;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -168,9 +168,9 @@ public final class LoadWire {
         request.setLoad(directive(order.order()));
         request.setSequence(order.sequence());
         request.setRelayed(true);
-        if (order.place() instanceof RelayPlace.Behind behind) {
+        if (order.place() instanceof DownloadSource.Behind behind) {
             request.setRelayedBy(Wire.address(behind.member()));
-        } else if (order.place() instanceof RelayPlace.Store) {
+        } else if (order.place() instanceof DownloadSource.Store) {
             request.setRelayedBy(Wire.address(receiver));
         }
         return request;
@@ -187,15 +187,15 @@ public final class LoadWire {
                 new Ballot(request.getBallot()), request.getSequence(), place(request, receiver), order(directive));
     }
 
-    private static RelayPlace place(GroupLoadRequest request, HostPort receiver) {
+    private static DownloadSource place(GroupLoadRequest request, HostPort receiver) {
         if (!request.isRelayed()) {
-            return RelayPlace.STORE;
+            return DownloadSource.STORE;
         }
         if (!request.isSetRelayedBy()) {
-            return RelayPlace.UNKNOWN;
+            return DownloadSource.UNKNOWN;
         }
         HostPort before = Wire.hostPort(request.getRelayedBy());
-        return before.equals(receiver) ? RelayPlace.STORE : new RelayPlace.Behind(before);
+        return before.equals(receiver) ? DownloadSource.STORE : new DownloadSource.Behind(before);
     }
 
     /** Returns a directive that names no load, and so orders the cleanup of all loads. */

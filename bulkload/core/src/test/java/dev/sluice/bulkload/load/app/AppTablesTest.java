@@ -82,11 +82,11 @@ class AppTablesTest {
         return phase instanceof AppPhase.CleaningUp ? name + " " + phase.status() : name;
     }
 
-    private static String outcome(Ruling ruling) {
-        if (ruling instanceof Ruling.Go go) {
+    private static String outcome(PhaseTransition ruling) {
+        if (ruling instanceof PhaseTransition.Go go) {
             return "-> " + name(go.next());
         }
-        return ruling instanceof Ruling.Refuse refusal
+        return ruling instanceof PhaseTransition.Refuse refusal
                 ? "refused " + refusal.code() + (refusal.reason().isEmpty() ? "" : ": " + refusal.reason())
                 : "=";
     }

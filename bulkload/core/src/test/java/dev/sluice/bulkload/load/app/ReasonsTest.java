@@ -7,10 +7,10 @@ import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
-import dev.sluice.bulkload.load.member.AtRest;
+import dev.sluice.bulkload.load.member.InactiveMemberState;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
-import dev.sluice.bulkload.load.member.OnTheWay;
+import dev.sluice.bulkload.load.member.StagingInProgress;
 import dev.sluice.bulkload.throttle.ThrottleState;
 import dev.sluice.bulkload.throttle.ThrottleState.Reason;
 import dev.sluice.common.Ballot;
@@ -160,34 +160,36 @@ class ReasonsTest {
     private static Map<String, MemberState> replicas() {
         LoadOrder download = order(LoadGoal.DOWNLOAD, false);
         Map<String, MemberState> states = new LinkedHashMap<>();
-        states.put("leftover", new AtRest.Leftover(5, 1));
-        states.put("waiting", new OnTheWay.Waiting(download, 1));
-        states.put("fetching the manifest", new OnTheWay.Fetching(download, 1, FileTotals.UNKNOWN));
-        states.put("fetching", new OnTheWay.Fetching(download, 1, TOTALS));
-        states.put("verifying", new OnTheWay.Verifying(download, 1, TOTALS, false));
-        states.put("running full checks", new OnTheWay.Verifying(order(LoadGoal.DOWNLOAD, true), 1, TOTALS, true));
-        states.put("stopping", new OnTheWay.Stopping(5, 1, TOTALS, order(LoadGoal.PAUSE, false)));
+        states.put("leftover", new InactiveMemberState.Leftover(5, 1));
+        states.put("waiting", new StagingInProgress.Waiting(download, 1));
+        states.put("fetching the manifest", new StagingInProgress.Fetching(download, 1, FileTotals.UNKNOWN));
+        states.put("fetching", new StagingInProgress.Fetching(download, 1, TOTALS));
+        states.put("verifying", new StagingInProgress.Verifying(download, 1, TOTALS, false));
+        states.put(
+                "running full checks",
+                new StagingInProgress.Verifying(order(LoadGoal.DOWNLOAD, true), 1, TOTALS, true));
+        states.put("stopping", new StagingInProgress.Stopping(5, 1, TOTALS, order(LoadGoal.PAUSE, false)));
         states.put("paused", paused());
         states.put("staged", staged());
-        states.put("failed on the node", new AtRest.Failed(download, 1, TOTALS, ERROR, true));
-        states.put("cleaning up", new OnTheWay.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
+        states.put("failed on the node", new InactiveMemberState.Failed(download, 1, TOTALS, ERROR, true));
+        states.put("cleaning up", new StagingInProgress.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
         return states;
     }
 
     private static Map<String, MemberState> published() {
         Map<String, MemberState> states = new LinkedHashMap<>();
-        states.put("published", new AtRest.Published(5, 1, 40, TOTALS, false));
-        states.put("not flushed", new AtRest.Published(5, 1, 40, TOTALS, true));
-        states.put("cleaning up", new OnTheWay.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
+        states.put("published", new InactiveMemberState.Published(5, 1, 40, TOTALS, false));
+        states.put("not flushed", new InactiveMemberState.Published(5, 1, 40, TOTALS, true));
+        states.put("cleaning up", new StagingInProgress.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
         return states;
     }
 
     private static MemberState paused() {
-        return new AtRest.Paused(order(LoadGoal.PAUSE, false), 1);
+        return new InactiveMemberState.Paused(order(LoadGoal.PAUSE, false), 1);
     }
 
     private static MemberState staged() {
-        return new AtRest.Staged(5, 1, TOTALS, false);
+        return new InactiveMemberState.Staged(5, 1, TOTALS, false);
     }
 
     private static LoadOrder order(LoadGoal goal, boolean fullChecks) {
@@ -215,14 +217,14 @@ class ReasonsTest {
     /** The first member has reached the goal, so the hint describes only the second. */
     private static String hintOf(AppLoad load, MemberState second) {
         MemberState first = load.phase().goal() == LoadGoal.PUBLISH
-                ? new AtRest.Published(5, 1, 40, TOTALS, false)
-                : load.phase().goal() == LoadGoal.CLEAN_UP ? new AtRest.Idle(5, 1) : staged();
+                ? new InactiveMemberState.Published(5, 1, 40, TOTALS, false)
+                : load.phase().goal() == LoadGoal.CLEAN_UP ? new InactiveMemberState.Idle(5, 1) : staged();
         return hint(load, Map.of(N1, report(first), N2, report(second)));
     }
 
     private static String hintAtTheEnd(AppEvent reason) {
-        Ruling.Go cleansUp = (Ruling.Go) new AppPhase.Downloading().on(reason);
-        Ruling.Go ends = (Ruling.Go) cleansUp.next().on(AppEvent.of(AppEvent.Kind.ALL_CLEAN));
+        PhaseTransition.Go cleansUp = (PhaseTransition.Go) new AppPhase.Downloading().on(reason);
+        PhaseTransition.Go ends = (PhaseTransition.Go) cleansUp.next().on(AppEvent.of(AppEvent.Kind.ALL_CLEAN));
         return hint(in(ends.next()), Map.of());
     }
 
@@ -255,7 +257,7 @@ class ReasonsTest {
     }
 
     private static MemberReport report(MemberState replica) {
-        LoadError error = replica instanceof AtRest.Failed failed ? failed.error() : null;
+        LoadError error = replica instanceof InactiveMemberState.Failed failed ? failed.error() : null;
         return report(replica.loadId(), replica.phase(), error, replica.message());
     }
 

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
-import dev.sluice.bulkload.load.member.AtRest;
-import dev.sluice.bulkload.load.member.Failures;
+import dev.sluice.bulkload.load.member.InactiveMemberState;
+import dev.sluice.bulkload.load.member.LoadRetryBackoff;
 import dev.sluice.bulkload.load.member.MemberLoad;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
-import dev.sluice.bulkload.load.member.NodeHints;
-import dev.sluice.bulkload.load.member.OnTheWay;
+import dev.sluice.bulkload.load.member.NodeDelayReasons;
+import dev.sluice.bulkload.load.member.StagingInProgress;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.LoadGoal;
@@ -57,7 +57,7 @@ class GroupLoadTest {
         GroupLoad group = begun.onOrder(order(goal, isTurn), view).next();
         group = group.onReport(N1, report(STAGED), view).next();
         group = group.onReport(N2, report(STAGED), view).next();
-        MemberState last = lastIsStaged ? STAGED : new OnTheWay.Fetching(order(goal, isTurn), 1, TOTALS);
+        MemberState last = lastIsStaged ? STAGED : new StagingInProgress.Fetching(order(goal, isTurn), 1, TOTALS);
 
         GroupStep step = group.onReport(N3, report(last), view);
 
@@ -79,9 +79,10 @@ class GroupLoadTest {
         GroupView view = view(minReplicaCount, 0);
         GroupLoad group = GroupLoad.BEGIN.onOrder(order, view).next();
         group = group.onReport(N1, report(STAGED), view).next();
-        group = group.onReport(N2, report(othersAreStaged ? STAGED : new OnTheWay.Fetching(order, 1, TOTALS)), view)
+        group = group.onReport(
+                        N2, report(othersAreStaged ? STAGED : new StagingInProgress.Fetching(order, 1, TOTALS)), view)
                 .next();
-        group = group.onReport(N3, report(new AtRest.Failed(order, 1, TOTALS, error, ofNode)), view)
+        group = group.onReport(N3, report(new InactiveMemberState.Failed(order, 1, TOTALS, error, ofNode)), view)
                 .next();
         assertThat(group.canDoWithout(N3, view)).isEqualTo(givesWay);
         assertThat(group.canDoWithout(N1, view)).isFalse();
@@ -91,7 +92,7 @@ class GroupLoadTest {
     void whatAMemberSaidBeforeChangesNothing() {
         GroupView view = view(2, 0);
         GroupLoad group = GroupLoad.BEGIN.onReport(N1, report(STAGED), view).next();
-        MemberReport older = MemberReport.of(load(MemberState.idle()), null, NodeHints.NONE, 0, 1);
+        MemberReport older = MemberReport.of(load(MemberState.idle()), null, NodeDelayReasons.NONE, 0, 1);
         assertThat(group.onReport(N1, older, view)).isEqualTo(new GroupStep(group, List.of()));
     }
 
@@ -101,13 +102,13 @@ class GroupLoadTest {
         LoadError error = new LoadError(ErrorCode.ERR_DISK_INSUFFICIENT, "no room");
         StringBuilder table = new StringBuilder();
         for (MemberState state : List.of(
-                new AtRest.Idle(5, 1),
-                new OnTheWay.Waiting(order, 1),
-                new OnTheWay.Fetching(order, 1, TOTALS),
-                new AtRest.Paused(order, 1),
+                new InactiveMemberState.Idle(5, 1),
+                new StagingInProgress.Waiting(order, 1),
+                new StagingInProgress.Fetching(order, 1, TOTALS),
+                new InactiveMemberState.Paused(order, 1),
                 STAGED,
-                new AtRest.Published(5, 1, 0, TOTALS, false),
-                new AtRest.Failed(order, 1, TOTALS, error, true))) {
+                new InactiveMemberState.Published(5, 1, 0, TOTALS, false),
+                new InactiveMemberState.Failed(order, 1, TOTALS, error, true))) {
             String reached = Stream.of(LoadGoal.values())
                     .filter(goal -> GroupLoad.BEGIN
                             .onOrder(order(goal, true), view(2, 0))
@@ -140,10 +141,10 @@ class GroupLoadTest {
     }
 
     private static MemberReport report(MemberState state) {
-        return MemberReport.of(load(state), null, NodeHints.NONE, 1, 1);
+        return MemberReport.of(load(state), null, NodeDelayReasons.NONE, 1, 1);
     }
 
     private static MemberLoad load(MemberState state) {
-        return new MemberLoad(state, Optional.empty(), 0, Failures.NONE);
+        return new MemberLoad(state, Optional.empty(), 0, LoadRetryBackoff.NONE);
     }
 }

@@ -3,11 +3,11 @@ package dev.sluice.bulkload.load.group;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.Tables;
-import dev.sluice.bulkload.load.member.Failures;
+import dev.sluice.bulkload.load.member.LoadRetryBackoff;
 import dev.sluice.bulkload.load.member.MemberLoad;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
-import dev.sluice.bulkload.load.member.NodeHints;
+import dev.sluice.bulkload.load.member.NodeDelayReasons;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.LoadGoal;
 import java.io.IOException;
@@ -89,7 +89,11 @@ class GroupTablesTest {
 
     private static MemberReport staged(long sequence) {
         return MemberReport.of(
-                new MemberLoad(STAGED, Optional.empty(), 0, Failures.NONE), null, NodeHints.NONE, sequence, 1);
+                new MemberLoad(STAGED, Optional.empty(), 0, LoadRetryBackoff.NONE),
+                null,
+                NodeDelayReasons.NONE,
+                sequence,
+                1);
     }
 
     private static String effects(GroupStep step) {

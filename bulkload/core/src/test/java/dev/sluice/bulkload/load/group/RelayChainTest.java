@@ -3,7 +3,7 @@ package dev.sluice.bulkload.load.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.member.MemberReport;
-import dev.sluice.bulkload.transfer.RelayPlace;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.Map;
@@ -27,14 +27,14 @@ class RelayChainTest {
     @Test
     void whoeverGetsASlotStandsAtTheEndAndReadsFromTheOneBefore() {
         say(A, MemberPhase.WAITING, 0);
-        assertThat(order.placeOf(A)).isEqualTo(RelayPlace.UNKNOWN);
+        assertThat(order.placeOf(A)).isEqualTo(DownloadSource.UNKNOWN);
         say(B, MemberPhase.DOWNLOADING, 0);
         say(A, MemberPhase.DOWNLOADING, 0);
         say(C, MemberPhase.DOWNLOADING, 50);
         assertThat(order.members()).containsExactly(B, A, C);
-        assertThat(order.placeOf(B)).isEqualTo(RelayPlace.STORE);
-        assertThat(order.placeOf(A)).isEqualTo(new RelayPlace.Behind(B));
-        assertThat(order.placeOf(C)).isEqualTo(new RelayPlace.Behind(A));
+        assertThat(order.placeOf(B)).isEqualTo(DownloadSource.STORE);
+        assertThat(order.placeOf(A)).isEqualTo(new DownloadSource.Behind(B));
+        assertThat(order.placeOf(C)).isEqualTo(new DownloadSource.Behind(A));
     }
 
     @Test
@@ -43,8 +43,8 @@ class RelayChainTest {
         say(B, MemberPhase.DOWNLOADING, 0);
         say(C, MemberPhase.DOWNLOADING, 0);
         say(A, MemberPhase.FAILED, 0);
-        assertThat(order.placeOf(B)).isEqualTo(RelayPlace.STORE);
-        assertThat(order.placeOf(C)).isEqualTo(new RelayPlace.Behind(B));
+        assertThat(order.placeOf(B)).isEqualTo(DownloadSource.STORE);
+        assertThat(order.placeOf(C)).isEqualTo(new DownloadSource.Behind(B));
         say(A, MemberPhase.DOWNLOADING, 90);
         assertThat(order.members()).containsExactly(B, C, A);
         reports.remove(C);

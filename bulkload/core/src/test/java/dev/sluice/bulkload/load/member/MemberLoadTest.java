@@ -22,7 +22,7 @@ class MemberLoadTest {
     void whatIsFoundOnDiskStaysUntilSomebodySaysWhatIsWanted() {
         MemberLoad load = MemberLoad.begin(MemberState.foundStaged(5, TOTALS, true), replica);
         assertThat(load.onViewChanged(replica).effects()).isEmpty();
-        assertThat(load.onOrder(LoadOrder.cleanUp(5), replica).effects()).containsExactly(new Effect.Delete(5));
+        assertThat(load.onOrder(LoadOrder.cleanUp(5), replica).effects()).containsExactly(new MemberEffect.Delete(5));
     }
 
     /** B.10. */
@@ -30,10 +30,10 @@ class MemberLoadTest {
     void stagedFilesStayWhileTheLogHoldsTheirPublish() {
         MemberLoad load = MemberLoad.begin(MemberState.foundStaged(5, TOTALS, true), replica);
         replica.awaited = 5;
-        Outcome kept = load.onOrder(LoadOrder.cleanUp(5), replica);
+        MemberLoadOutcome kept = load.onOrder(LoadOrder.cleanUp(5), replica);
         assertThat(kept.passed()).isEmpty();
         replica.awaited = 0;
-        assertThat(kept.next().onViewChanged(replica).effects()).containsExactly(new Effect.Delete(5));
+        assertThat(kept.next().onViewChanged(replica).effects()).containsExactly(new MemberEffect.Delete(5));
     }
 
     /** The log that the learner receives from the primary may need the staged files. */
@@ -49,12 +49,12 @@ class MemberLoadTest {
     void aReplicaWithoutAGroupTakesNoSlot() {
         LoadOrder download = LoadOrder.cleanUp(5).withGoal(LoadGoal.DOWNLOAD);
         MemberLoad idle = MemberLoad.begin(MemberState.idle(), replica);
-        assertThat(idle.onOrder(download, replica).effects()).containsExactly(new Effect.RequestSlot(download));
+        assertThat(idle.onOrder(download, replica).effects()).containsExactly(new MemberEffect.RequestSlot(download));
         assertThat(idle.onOrderAlone(download, replica).effects()).isEmpty();
 
         replica.inGroup = false;
-        Outcome left = idle.onOrder(download, replica).next().onViewChanged(replica);
-        assertThat(left.effects()).containsExactly(new Effect.ReleaseSlot());
+        MemberLoadOutcome left = idle.onOrder(download, replica).next().onViewChanged(replica);
+        assertThat(left.effects()).containsExactly(new MemberEffect.ReleaseSlot());
     }
 
     /** A paused load is not retried. No event signals the end of the pause, so the replica polls. */
@@ -70,11 +70,11 @@ class MemberLoadTest {
         MemberLoad failed = fetching.onWork(
                         state -> state.onFailed(fetching.state().attempt(), error, true))
                 .next();
-        Timer retry = new Timer.Retry((AtRest.Failed) failed.state());
-        assertThat(failed.onTimer(retry, replica).next().state()).isInstanceOf(OnTheWay.Waiting.class);
+        MemberTimer retry = new MemberTimer.Retry((InactiveMemberState.Failed) failed.state());
+        assertThat(failed.onTimer(retry, replica).next().state()).isInstanceOf(StagingInProgress.Waiting.class);
         MemberLoad paused =
                 failed.onOrder(download.withGoal(LoadGoal.PAUSE), replica).next();
-        assertThat(paused.onTimer(retry, replica).effects()).containsExactly(new Effect.SetTimer(3_000, retry));
+        assertThat(paused.onTimer(retry, replica).effects()).containsExactly(new MemberEffect.SetTimer(3_000, retry));
         assertThat(fetching.onTimer(retry, replica).effects())
                 .as("it is past that")
                 .isEmpty();
@@ -85,22 +85,23 @@ class MemberLoadTest {
     void aRollbackOnlyLooksForItsGeneration() {
         LoadOrder rollback = new LoadOrder(
                 5, LoadGoal.DOWNLOAD, "", "", "3", LoadMode.ROLLBACK.getValue(), 0, 1, "full", null, 0, true);
-        Outcome begun = MemberLoad.begin(MemberState.idle(), replica).onOrder(rollback, replica);
-        assertThat(begun.effects()).containsExactly(new Effect.LookForGeneration(rollback, 1));
-        Outcome found = begun.next().onWork(state -> state.onVerified(1));
+        MemberLoadOutcome begun = MemberLoad.begin(MemberState.idle(), replica).onOrder(rollback, replica);
+        assertThat(begun.effects()).containsExactly(new MemberEffect.LookForGeneration(rollback, 1));
+        MemberLoadOutcome found = begun.next().onWork(state -> state.onVerified(1));
         assertThat(found.next().has(5)).isTrue();
         assertThat(found.effects()).isEmpty();
         assertThat(found.next().onOrder(rollback, replica).effects()).isEmpty();
-        assertThat(MemberReport.of(found.next(), null, NodeHints.NONE, 1, 1).fullChecks())
+        assertThat(MemberReport.of(found.next(), null, NodeDelayReasons.NONE, 1, 1)
+                        .fullChecks())
                 .isTrue();
 
         LoadOrder byAnother = rollback.forMember(new HostPort("n1", 1));
         MemberLoad before = MemberLoad.begin(MemberState.foundStaged(5, new FileTotals("3", 0, 0), false), replica);
         assertThat(before.onOrder(byAnother, replica).effects())
-                .containsExactly(new Effect.LookForGeneration(rollback, 1));
+                .containsExactly(new MemberEffect.LookForGeneration(rollback, 1));
     }
 
-    private static final class Facts implements ReplicaFacts {
+    private static final class Facts implements ReplicaLoadView {
         private boolean inGroup = true;
         private boolean learner;
         private long awaited;

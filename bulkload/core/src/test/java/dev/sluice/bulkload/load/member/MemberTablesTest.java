@@ -22,26 +22,30 @@ class MemberTablesTest {
     void theReplicasTableIsTheOneThatIsWrittenDown() throws IOException {
         LoadOrder download = order(5, LoadGoal.DOWNLOAD, false);
         Map<String, MemberState> states = new LinkedHashMap<>();
-        states.put("Idle", new AtRest.Idle(5, 1));
-        states.put("Leftover", new AtRest.Leftover(5, 1));
-        states.put("Waiting", new OnTheWay.Waiting(download, 1));
-        states.put("Fetching", new OnTheWay.Fetching(download, 1, TOTALS));
-        states.put("Verifying", new OnTheWay.Verifying(download, 1, TOTALS, false));
-        states.put("Stopping then PAUSE", new OnTheWay.Stopping(5, 1, TOTALS, order(5, LoadGoal.PAUSE, false)));
-        states.put("Stopping then CLEAN_UP", new OnTheWay.Stopping(5, 1, TOTALS, LoadOrder.cleanUp(5)));
-        states.put("Stopping then DOWNLOAD", new OnTheWay.Stopping(5, 1, TOTALS, order(6, LoadGoal.DOWNLOAD, false)));
-        states.put("Stopping then go on", new OnTheWay.Stopping(5, 1, TOTALS, download));
-        states.put("Paused", new AtRest.Paused(order(5, LoadGoal.PAUSE, false), 1));
-        states.put("Staged", new AtRest.Staged(5, 1, TOTALS, false));
-        states.put("Failed", new AtRest.Failed(download, 1, TOTALS, ERROR, false));
-        states.put("Published", new AtRest.Published(5, 1, 40, TOTALS, false));
-        states.put("Published, durable", new AtRest.Published(5, 1, 0, TOTALS, false));
-        states.put("Published, cleaning", new AtRest.Published(5, 1, 40, TOTALS, true));
-        states.put("CleaningUp", new OnTheWay.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
-        states.put("CleaningUp then DOWNLOAD", new OnTheWay.CleaningUp(5, 1, order(6, LoadGoal.DOWNLOAD, false)));
-        states.put("CleaningUp then PAUSE", new OnTheWay.CleaningUp(5, 1, order(6, LoadGoal.PAUSE, false)));
-        states.put("CleaningUp then rollback", new OnTheWay.CleaningUp(5, 1, rollback(6)));
-        Map<String, Function<MemberState, Step>> events = new LinkedHashMap<>();
+        states.put("Idle", new InactiveMemberState.Idle(5, 1));
+        states.put("Leftover", new InactiveMemberState.Leftover(5, 1));
+        states.put("Waiting", new StagingInProgress.Waiting(download, 1));
+        states.put("Fetching", new StagingInProgress.Fetching(download, 1, TOTALS));
+        states.put("Verifying", new StagingInProgress.Verifying(download, 1, TOTALS, false));
+        states.put(
+                "Stopping then PAUSE", new StagingInProgress.Stopping(5, 1, TOTALS, order(5, LoadGoal.PAUSE, false)));
+        states.put("Stopping then CLEAN_UP", new StagingInProgress.Stopping(5, 1, TOTALS, LoadOrder.cleanUp(5)));
+        states.put(
+                "Stopping then DOWNLOAD",
+                new StagingInProgress.Stopping(5, 1, TOTALS, order(6, LoadGoal.DOWNLOAD, false)));
+        states.put("Stopping then go on", new StagingInProgress.Stopping(5, 1, TOTALS, download));
+        states.put("Paused", new InactiveMemberState.Paused(order(5, LoadGoal.PAUSE, false), 1));
+        states.put("Staged", new InactiveMemberState.Staged(5, 1, TOTALS, false));
+        states.put("Failed", new InactiveMemberState.Failed(download, 1, TOTALS, ERROR, false));
+        states.put("Published", new InactiveMemberState.Published(5, 1, 40, TOTALS, false));
+        states.put("Published, durable", new InactiveMemberState.Published(5, 1, 0, TOTALS, false));
+        states.put("Published, cleaning", new InactiveMemberState.Published(5, 1, 40, TOTALS, true));
+        states.put("CleaningUp", new StagingInProgress.CleaningUp(5, 1, LoadOrder.cleanUp(5)));
+        states.put(
+                "CleaningUp then DOWNLOAD", new StagingInProgress.CleaningUp(5, 1, order(6, LoadGoal.DOWNLOAD, false)));
+        states.put("CleaningUp then PAUSE", new StagingInProgress.CleaningUp(5, 1, order(6, LoadGoal.PAUSE, false)));
+        states.put("CleaningUp then rollback", new StagingInProgress.CleaningUp(5, 1, rollback(6)));
+        Map<String, Function<MemberState, MemberTransition>> events = new LinkedHashMap<>();
         for (LoadGoal goal : LoadGoal.values()) {
             events.put("order 5 " + goal, state -> state.onOrder(order(5, goal, false)));
         }
@@ -75,7 +79,7 @@ class MemberTablesTest {
         events.put("retry", MemberState::onRetry);
         StringBuilder table = new StringBuilder();
         states.forEach((stateName, state) -> events.forEach((eventName, event) -> {
-            Step step = event.apply(state);
+            MemberTransition step = event.apply(state);
             String next = step.next().equals(state) ? "=" : text(step.next());
             Tables.row(table, stateName, eventName, step.effects().isEmpty() ? next : next + "  do " + effects(step));
         }));
@@ -107,13 +111,13 @@ class MemberTablesTest {
 
     private static String text(MemberState load) {
         String name = load.getClass().getSimpleName() + "(" + load.loadId() + ")";
-        if (load instanceof OnTheWay.Stopping stopping) {
+        if (load instanceof StagingInProgress.Stopping stopping) {
             return name + " then " + stopping.then().goal();
         }
-        if (load instanceof OnTheWay.CleaningUp cleaning) {
+        if (load instanceof StagingInProgress.CleaningUp cleaning) {
             return name + " then " + cleaning.then().goal();
         }
-        if (load instanceof AtRest.Published published) {
+        if (load instanceof InactiveMemberState.Published published) {
             return name
                     + (published.decree() == 0 ? " durable" : " at " + published.decree())
                     + (published.cleaning() ? " cleaning" : "");
@@ -121,7 +125,7 @@ class MemberTablesTest {
         return name;
     }
 
-    private static String effects(Step step) {
+    private static String effects(MemberTransition step) {
         return String.join(
                 ", ",
                 step.effects().stream()

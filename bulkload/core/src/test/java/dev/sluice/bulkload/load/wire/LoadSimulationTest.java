@@ -16,15 +16,15 @@ import dev.sluice.bulkload.load.group.GroupEffect;
 import dev.sluice.bulkload.load.group.GroupLoad;
 import dev.sluice.bulkload.load.group.GroupStep;
 import dev.sluice.bulkload.load.group.GroupView;
-import dev.sluice.bulkload.load.member.AtRest;
-import dev.sluice.bulkload.load.member.Effect;
+import dev.sluice.bulkload.load.member.InactiveMemberState;
+import dev.sluice.bulkload.load.member.MemberEffect;
 import dev.sluice.bulkload.load.member.MemberLoad;
+import dev.sluice.bulkload.load.member.MemberLoadOutcome;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
-import dev.sluice.bulkload.load.member.NodeHints;
-import dev.sluice.bulkload.load.member.OnTheWay;
-import dev.sluice.bulkload.load.member.Outcome;
-import dev.sluice.bulkload.load.member.ReplicaFacts;
+import dev.sluice.bulkload.load.member.NodeDelayReasons;
+import dev.sluice.bulkload.load.member.ReplicaLoadView;
+import dev.sluice.bulkload.load.member.StagingInProgress;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -363,9 +363,9 @@ final class LoadSimulationTest {
     }
 
     /** One replica with its disk. */
-    private static final class Replica implements ReplicaFacts {
+    private static final class Replica implements ReplicaLoadView {
         private final HostPort node;
-        private final List<Effect> todo = new ArrayList<>();
+        private final List<MemberEffect> todo = new ArrayList<>();
         private MemberLoad load = MemberLoad.begin(MemberState.idle(), this);
         private boolean applied;
         private int timesApplied;
@@ -381,7 +381,7 @@ final class LoadSimulationTest {
             take(load.onOrder(LoadWire.order(directive).forMember(node), this));
         }
 
-        private void take(Outcome outcome) {
+        private void take(MemberLoadOutcome outcome) {
             load = outcome.next();
             todo.addAll(outcome.effects());
         }
@@ -392,19 +392,19 @@ final class LoadSimulationTest {
             if (todo.isEmpty()) {
                 return;
             }
-            Effect effect = todo.remove(0);
-            if (effect instanceof Effect.RequestSlot && load.state() instanceof OnTheWay.Waiting) {
+            MemberEffect effect = todo.remove(0);
+            if (effect instanceof MemberEffect.RequestSlot && load.state() instanceof StagingInProgress.Waiting) {
                 take(load.onWork(MemberState::onSlot));
-            } else if (effect instanceof Effect.Fetch fetch) {
+            } else if (effect instanceof MemberEffect.Fetch fetch) {
                 take(load.onWork(state -> state.onManifest(fetch.attempt(), new FileTotals("digest", 2, 100))));
                 take(load.onWork(state -> state.onFetched(fetch.attempt())));
-            } else if (effect instanceof Effect.Verify verify) {
+            } else if (effect instanceof MemberEffect.Verify verify) {
                 take(load.onWork(state -> state.onVerified(verify.attempt())));
-            } else if (effect instanceof Effect.Stop stop) {
+            } else if (effect instanceof MemberEffect.Stop stop) {
                 take(load.onWork(state -> state.onStopped(stop.attempt())));
-            } else if (effect instanceof Effect.Delete delete) {
+            } else if (effect instanceof MemberEffect.Delete delete) {
                 take(load.onDeleted(delete.upToLoadId(), this));
-            } else if (effect instanceof Effect.SetTimer set) {
+            } else if (effect instanceof MemberEffect.SetTimer set) {
                 take(load.onTimer(set.timer(), this));
             }
         }
@@ -431,8 +431,8 @@ final class LoadSimulationTest {
             todo.clear();
             incarnation++;
             sequence = 0;
-            boolean staged = load.state() instanceof AtRest.Staged;
-            boolean nothing = load.state() instanceof AtRest.Idle;
+            boolean staged = load.state() instanceof InactiveMemberState.Staged;
+            boolean nothing = load.state() instanceof InactiveMemberState.Idle;
             FileTotals totals = new FileTotals("digest", 2, 100);
             MemberState found = nothing
                     ? MemberState.idle()
@@ -441,7 +441,7 @@ final class LoadSimulationTest {
         }
 
         MemberReport report() {
-            return MemberReport.of(load, null, NodeHints.NONE, ++sequence, incarnation);
+            return MemberReport.of(load, null, NodeDelayReasons.NONE, ++sequence, incarnation);
         }
 
         @Override

@@ -1,4 +1,4 @@
-/** Creates Pegasus backups for tests. See {@link dev.sluice.bulkload.pegasus.testing.WrittenBackup}. */
+/** Creates Pegasus backups for tests. See {@link dev.sluice.bulkload.pegasus.testing.PegasusBackupFixture}. */
 @NullMarked
 package dev.sluice.bulkload.pegasus.testing;
 

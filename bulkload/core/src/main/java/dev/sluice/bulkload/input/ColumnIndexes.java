@@ -1,0 +1,126 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.common.view.CountFormat;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The columns that hold the keys, the value and the TTL: each a 0-based index, {@link #NONE} or {@link #WHOLE_ROW}. */
+record ColumnIndexes(int hashKey, int sortKey, int value, int ttl) {
+    static final int NONE = -1;
+    static final int WHOLE_ROW = -2;
+
+    private static final int NAMES_SHOWN_MAX = 20;
+
+    /** Resolves the columns against a header. */
+    static ColumnIndexes named(Columns columns, List<String> names) throws IOException {
+        return of(columns, names, names.size());
+    }
+
+    /** Resolves the columns without a header: by number, or by default in the order hash key, [sort key,] value[, TTL]. */
+    static ColumnIndexes numbered(Columns columns, int count) throws IOException {
+        if (!isDefault(columns)) {
+            return of(columns, List.of(), count);
+        }
+        if (count < 2 || count > 4) {
+            throw new IOException("the input has "
+                    + CountFormat.of(count, "column")
+                    + " and nothing says which is the hash key and which the value: give their numbers, as"
+                    + " --hash-key=1 --value=2");
+        }
+        return new ColumnIndexes(0, count > 2 ? 1 : NONE, count > 2 ? 2 : 1, count > 3 ? 3 : NONE);
+    }
+
+    private static ColumnIndexes of(Columns columns, List<String> names, int count) throws IOException {
+        return new ColumnIndexes(
+                require(names, count, columns.hashKey(), "hash key", "--hash-key"),
+                find(names, count, columns.sortKey(), columns.isSortKeyRequired(), "sort key", "--sort-key"),
+                columns.value().equals(Columns.WHOLE_ROW)
+                        ? WHOLE_ROW
+                        : require(names, count, columns.value(), "value", "--value"),
+                find(names, count, columns.ttlSeconds(), columns.isTtlRequired(), "ttl", "--ttl"));
+    }
+
+    private static int find(
+            List<String> names, int count, String column, boolean isRequired, String role, String option)
+            throws IOException {
+        if (column.isEmpty()) {
+            return NONE;
+        }
+        return isRequired ? require(names, count, column, role, option) : byName(names, column, option);
+    }
+
+    private static int require(List<String> names, int count, String column, String role, String option)
+            throws IOException {
+        int byName = byName(names, column, option);
+        if (byName != NONE) {
+            return byName;
+        }
+        if (!column.isEmpty() && column.length() < 6 && column.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            int number = Integer.parseInt(column);
+            if (number >= 1 && number <= count) {
+                return number - 1;
+            }
+        }
+        if (names.contains("\\N")) {
+            throw new UnclearHeaderException("the input has no column " + column + " for the " + role
+                    + ", but a field \\N, which PostgreSQL writes for nothing: say --format=postgres");
+        }
+        String found = names.isEmpty()
+                ? "give their numbers from 1, as " + option + "=1"
+                : "named " + shown(names) + ". If another column is meant, say " + option
+                        + "=<column>; if this is a row and no header, --no-header";
+        throw new IOException("the input has no column " + column + " for the " + role + ": it has "
+                + CountFormat.of(count, "column") + ", " + found);
+    }
+
+    /** Prefers an exact match, then one that ignores case and separators: {@code Hash Key} for {@code hash_key}. */
+    private static int byName(List<String> names, String column, String option) throws IOException {
+        List<Integer> same = new ArrayList<>();
+        List<Integer> similar = new ArrayList<>();
+        for (int i = 0; i < names.size(); i++) {
+            if (names.get(i).equals(column)) {
+                same.add(i);
+            } else if (ColumnName.isSimilar(names.get(i), column)) {
+                similar.add(i);
+            }
+        }
+        List<Integer> found = same.isEmpty() ? similar : same;
+        if (found.size() > 1) {
+            throw new UnclearHeaderException("the header has " + found.size() + " columns "
+                    + ColumnName.shown(names.get(found.get(0))) + ", number " + (found.get(0) + 1) + " and number "
+                    + (found.get(1) + 1)
+                    + ": say which one is meant, as " + option + "=" + (found.get(0) + 1));
+        }
+        return found.isEmpty() ? NONE : found.get(0);
+    }
+
+    private static String shown(List<String> names) {
+        String shown = names.stream()
+                .limit(NAMES_SHOWN_MAX)
+                .map(ColumnName::shown)
+                .toList()
+                .toString();
+        return names.size() <= NAMES_SHOWN_MAX ? shown : shown + " and more";
+    }
+
+    /** The header is ambiguous. */
+    static final class UnclearHeaderException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        UnclearHeaderException(String message) {
+            super(message);
+        }
+    }
+
+    /** Avoids {@link Columns#equals}, whose first call costs a command 20 ms. */
+    private static boolean isDefault(Columns columns) {
+        return columns.hashKey().equals(Columns.DEFAULTS.hashKey())
+                && columns.sortKey().equals(Columns.DEFAULTS.sortKey())
+                && columns.value().equals(Columns.DEFAULTS.value())
+                && columns.ttlSeconds().equals(Columns.DEFAULTS.ttlSeconds())
+                && !columns.isSortKeyRequired()
+                && !columns.isTtlRequired();
+    }
+}

@@ -1,0 +1,14 @@
+package dev.sluice.bulkload.input;
+
+/**
+ * The syntax that separates records and fields.
+ *
+ * @param delimiter the field separator; equal to the line end if each line is a single field
+ * @param hasQuotes true if a double-quoted field may contain delimiters, line breaks and doubled quotes
+ * @param skipsBlanks true to strip spaces next to delimiters
+ * @param lineEnd a line feed (preceding carriage returns are dropped) or a carriage return
+ */
+record RecordSyntax(byte delimiter, boolean hasQuotes, boolean skipsBlanks, byte lineEnd) {
+    /** Each line is a record with one field. */
+    static final RecordSyntax LINES = new RecordSyntax((byte) '\n', false, false, (byte) '\n');
+}

@@ -1,0 +1,188 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.common.view.CountFormat;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Rejects tables whose layout is ambiguous, with a message that names the option that resolves it. */
+final class TableAmbiguityChecks {
+    private static final Logger LOG = LoggerFactory.getLogger(TableAmbiguityChecks.class);
+
+    /** Matches a number with a decimal comma, or prose with a space after each comma. */
+    private static final Pattern COMMAS_IN_FIELD = Pattern.compile("\\s*[-+]?[0-9.]*,[0-9]+\\s*|([^,]|, )*");
+
+    private final String name;
+    private final TableSample head;
+    private final ReadOptions options;
+
+    TableAmbiguityChecks(String name, TableSample head, ReadOptions options) {
+        this.name = name;
+        this.head = head;
+        this.options = options;
+    }
+
+    /** @param candidates the delimiters that were tried */
+    void requireOneReading(TableLayout found, Set<Character> candidates) throws IOException {
+        requireNoBlanks(found);
+        requireNoCommasInFields(found);
+        requireColumns(found, candidates);
+    }
+
+    void requireHeader(List<SampleRow> above, SampleRow header, ColumnIndexes places) throws IOException {
+        requireNoTitle(header, places);
+        requireTitles(above, header, places);
+    }
+
+    /** Columns selected by number also match a title line, and the real header would then be read as a row. */
+    private void requireNoTitle(SampleRow row, ColumnIndexes places) throws IOException {
+        List<String> names = row.names();
+        if (names.size() > 1
+                && names.stream().skip(1).allMatch(String::isEmpty)
+                && !ColumnName.isSimilar(
+                        names.get(places.hashKey()), options.columns().hashKey())) {
+            throw new ColumnIndexes.UnclearHeaderException("'" + ColumnName.shown(names.get(0))
+                    + "' stands alone in its row, as a title does: name the columns instead of counting them, or take"
+                    + " the title away");
+        }
+    }
+
+    /** Lines above the header are skipped, so they must not look like rows. */
+    private void requireTitles(List<SampleRow> above, SampleRow header, ColumnIndexes places) throws IOException {
+        for (SampleRow row : above) {
+            // A single-cell title is not a row, even if the value is the whole row.
+            if (row.fields().size() == header.fields().size()
+                    && (row.filledCount() > 1 || row.fields().size() == 1)
+                    && row.isFilled(places.hashKey())
+                    && row.isFilled(places.value())) {
+                throw new ColumnIndexes.UnclearHeaderException("the header, but line " + row.line()
+                        + " above it looks like a row. Put the header first, or take away what is above it");
+            }
+        }
+    }
+
+    /** A spreadsheet quotes whole rows when it saves a table that it did not split into columns on opening. */
+    void requireNoQuotesAroundRows() throws IOException {
+        for (SampleRow row : head.rows(RecordSyntax.LINES)) {
+            String line = row.field(0);
+            String[] columns = line.replace("\"", "").split(TableSample.ANY_DELIMITER, -1);
+            if (Quotes.areAround(line)
+                    && columns.length > 1
+                    && Arrays.stream(columns)
+                            .anyMatch(column -> ColumnName.isSimilar(
+                                    column, options.columns().hashKey()))) {
+                throw new IOException(
+                        name + ": line " + row.line() + ": has quotes around the whole row, which make one"
+                                + " column of it: take them away, and write those within it once");
+            }
+        }
+    }
+
+    /** Spaces next to every delimiter could be either padding or data. */
+    private void requireNoBlanks(TableLayout found) throws IOException {
+        if (options.skipsBlanks().isPresent() || !options.hasHeader() || found.columnCount() == 1) {
+            return;
+        }
+        List<SampleRow> rows = head.rows(found.records()).stream()
+                .skip(Math.max(0, found.rowsAbove() - 1))
+                .filter(row -> row.fields().size() == found.columnCount() && !row.isBlank() && !UnitsRow.isLine(row))
+                .toList();
+        if (rows.size() > 1 && (haveBlanksBehindDelimiters(rows) || areFilledUp(rows))) {
+            throw new IOException(name + ": line " + rows.get(0).line()
+                    + ": there is a blank beside each delimiter: say --skip-blanks if it is no part of the column, or"
+                    + " --no-skip-blanks");
+        }
+    }
+
+    /** Quoted fields have no leading space even in a padded table, so one such space per row suffices. */
+    private static boolean haveBlanksBehindDelimiters(List<SampleRow> rows) {
+        return rows.get(0).fields().stream().skip(1).allMatch(name -> name.isEmpty() || name.startsWith(" "))
+                && rows.stream().allMatch(row -> row.blanksBehindDelimiters() > 0);
+    }
+
+    /** Whether the columns are space-padded to a fixed width, as database tools print them. The last column may be unpadded. */
+    private static boolean areFilledUp(List<SampleRow> rows) {
+        int columns = rows.get(0).fields().size() - 1;
+        return IntStream.range(0, columns).allMatch(column -> hasOneWidth(rows, column))
+                && IntStream.range(0, columns)
+                        .anyMatch(column -> rows.stream()
+                                .skip(1)
+                                .anyMatch(row -> row.fields().get(column).endsWith(" ")));
+    }
+
+    private static boolean hasOneWidth(List<SampleRow> rows, int column) {
+        return rows.stream()
+                        .mapToInt(row -> row.fields().get(column).length())
+                        .distinct()
+                        .count()
+                == 1;
+    }
+
+    /** A single-column table that has several columns under another delimiter most likely uses that delimiter. */
+    private void requireColumns(TableLayout found, Set<Character> candidates) throws IOException {
+        if (found.columnCount() > 1 || options.delimiter().isPresent()) {
+            return;
+        }
+        for (char other : candidates) {
+            List<SampleRow> rows = head.rows(head.form(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+            if (count > 1
+                    && rows.size() > 1
+                    && rows.stream().allMatch(row -> row.fields().size() == count)) {
+                throw new IOException(name + ": has one column, or " + count + " with '" + TableSample.shown(other)
+                        + "' between them: say --delimiter='" + TableSample.shown(other) + "', or --delimiter='"
+                        + TableSample.shown((char) found.records().delimiter()) + "' for one column");
+            }
+        }
+    }
+
+    /** Without a header, a comma could be a delimiter, or part of prose or of a number such as 1,5. */
+    private void requireNoCommasInFields(TableLayout found) throws IOException {
+        if (options.hasHeader()
+                || options.delimiter().isPresent()
+                || head.declaredDelimiter().isPresent()
+                || found.records().delimiter() != ',') {
+            return;
+        }
+        for (char other : TableSample.DELIMITERS) {
+            List<SampleRow> rows = head.rows(head.form(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            if (other != ',' && isTableWithCommas(rows)) {
+                int count = rows.get(0).fields().size();
+                throw new IOException(name + ": line " + rows.get(0).line() + ": has "
+                        + CountFormat.of(found.columnCount(), "column") + " with ',' between them, or " + count
+                        + " with '"
+                        + TableSample.shown(other) + "' and commas within them: say --delimiter='"
+                        + TableSample.shown(other)
+                        + "', or --delimiter=','");
+            }
+        }
+    }
+
+    private boolean isTableWithCommas(List<SampleRow> rows) {
+        int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+        if (count <= 1 || rows.stream().anyMatch(row -> row.fields().size() != count)) {
+            return false;
+        }
+        try {
+            int hashKey = ColumnIndexes.numbered(options.columns(), count).hashKey();
+            return rows.stream()
+                    .allMatch(row -> row.fields().get(hashKey).indexOf(',') < 0
+                            && row.fields().stream()
+                                    .allMatch(field -> field.indexOf(',') < 0
+                                            || COMMAS_IN_FIELD.matcher(field).matches()));
+        } catch (IOException e) {
+            LOG.debug("no table with another delimiter", e);
+            return false;
+        }
+    }
+}

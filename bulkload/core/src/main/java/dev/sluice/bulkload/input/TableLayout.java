@@ -1,0 +1,163 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The layout of a delimited table, detected from its start. Real inputs vary in delimiters and line ends, and may have titles above the
+ * header. The format's standard syntax is tried first; another is used only if the columns cannot be found with it.
+ *
+ * @param rowsAbove rows before the first data row, including the header
+ * @param columnCount number of columns in the header or the first data row
+ * @param names the column names; empty without a header
+ * @param unitsLine line number of a units or ruler row directly below the header; 0 if there is none
+ */
+record TableLayout(
+        RecordSyntax records,
+        int rowsAbove,
+        int columnCount,
+        ColumnIndexes places,
+        List<String> names,
+        long unitsLine) {
+    private static final Logger LOG = LoggerFactory.getLogger(TableLayout.class);
+
+    /** Returns null for an input without any row. */
+    static @Nullable TableLayout find(InputBytes in, RowFormat format, ReadOptions options) throws IOException {
+        TableSample head = new TableSample(in, InputBytes.BUFFER_BYTES, format, options);
+        if (!head.hasRows()) {
+            // Retry with a sample large enough for a first row of the maximum size.
+            head = new TableSample(in, InputBytes.BUFFER_BYTES + RecordReader.RECORD_BYTES_MAX, format, options);
+            if (head.isCut() && !head.hasRows()) {
+                throw new IOException(in.name() + ": " + head.faultOfFirstRow());
+            }
+        }
+        return new Search(in.name(), head, format, options).find();
+    }
+
+    private static final class Search {
+        private final String name;
+        private final TableSample head;
+        private final RowFormat format;
+        private final ReadOptions options;
+        private final TableAmbiguityChecks doubts;
+        private int widest;
+        private @Nullable IOException problem;
+
+        Search(String name, TableSample head, RowFormat format, ReadOptions options) {
+            this.name = name;
+            this.head = head;
+            this.format = format;
+            this.options = options;
+            this.doubts = new TableAmbiguityChecks(name, head, options);
+        }
+
+        @Nullable
+        TableLayout find() throws IOException {
+            Set<Character> candidates = new LinkedHashSet<>();
+            if (options.delimiter().isPresent()) {
+                candidates.add(options.delimiter().get());
+            } else if (head.declaredDelimiter().isPresent()) {
+                candidates.add(head.declaredDelimiter().get());
+            } else {
+                candidates.add(format == RowFormat.CSV ? ',' : '\t');
+                candidates.addAll(TableSample.DELIMITERS);
+            }
+            for (char delimiter : candidates) {
+                TableLayout found = find(head.form(delimiter));
+                if (found != null) {
+                    doubts.requireOneReading(found, candidates);
+                    return found;
+                }
+            }
+            if (problem != null) {
+                IOException unread = problem;
+                doubts.requireNoQuotesAroundRows();
+                requireNoOtherDelimiter(candidates);
+                throw unread;
+            }
+            return null;
+        }
+
+        private @Nullable TableLayout find(RecordSyntax form) throws IOException {
+            List<SampleRow> rows = head.rows(form);
+            int skipped = head.declaredDelimiter().isPresent() ? 1 : 0;
+            for (int i = skipped; i < rows.size(); i++) {
+                SampleRow row = rows.get(i);
+                if (!row.fault().isEmpty()) {
+                    problem = new IOException(name + ": line " + row.line() + ": " + row.fault());
+                    widest = Integer.MAX_VALUE;
+                }
+                if (row.isBlank()) {
+                    continue;
+                }
+                int count = row.fields().size();
+                try {
+                    if (options.hasHeader() && !isCopyWithoutHeader(row)) {
+                        ColumnIndexes places = ColumnIndexes.named(options.columns(), row.names());
+                        doubts.requireHeader(rows.subList(skipped, i), row, places);
+                        long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), places);
+                        return new TableLayout(form, i + 1, count, places, row.names(), unitsLine);
+                    }
+                    return new TableLayout(
+                            form, skipped, count, ColumnIndexes.numbered(options.columns(), count), List.of(), 0);
+                } catch (ColumnIndexes.UnclearHeaderException e) {
+                    throw new IOException(name + ": line " + row.line() + ": " + e.getMessage(), e);
+                } catch (IOException e) {
+                    if (count > widest) {
+                        widest = count;
+                        problem = new IOException(name + ": line " + row.line() + ": " + e.getMessage(), e);
+                    }
+                }
+                if (!options.hasHeader()) {
+                    return null;
+                }
+            }
+            return null;
+        }
+
+        /** {@code COPY} writes a header only on request. */
+        private boolean isCopyWithoutHeader(SampleRow row) {
+            return format == RowFormat.POSTGRES
+                    && row.fields().stream()
+                            .noneMatch(name -> ColumnName.isSimilar(
+                                    name.strip(), options.columns().hashKey()));
+        }
+
+        /** Characters that are common in text are never chosen as the delimiter, but are suggested if they yield consistent columns. */
+        private void requireNoOtherDelimiter(Set<Character> tried) throws IOException {
+            if (options.delimiter().isPresent() || head.declaredDelimiter().isPresent()) {
+                return;
+            }
+            int columns = widest;
+            for (char other : head.punctuation()) {
+                TableLayout found = tried.contains(other) ? null : findOrNull(head.form(other));
+                if (found != null
+                        && found.columnCount() > 1
+                        && found.columnCount() >= columns
+                        && head.hasSameColumns(found)) {
+                    SampleRow first = head.rows(found.records()).get(Math.max(0, found.rowsAbove() - 1));
+                    throw new IOException(name + ": line " + first.line() + ": has " + found.columnCount()
+                            + " columns with '"
+                            + TableSample.shown(other) + "' between them, which is none of the usual delimiters: say"
+                            + " --delimiter='" + TableSample.shown(other) + "'");
+                }
+            }
+        }
+
+        private @Nullable TableLayout findOrNull(RecordSyntax form) {
+            try {
+                return find(form);
+            } catch (IOException e) {
+                LOG.debug("no table with another delimiter", e);
+                return null;
+            }
+        }
+    }
+}

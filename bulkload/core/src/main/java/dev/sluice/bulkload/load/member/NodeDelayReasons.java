@@ -1,0 +1,19 @@
+package dev.sluice.bulkload.load.member;
+
+/**
+ * Node-level reasons why loads are delayed, for status queries.
+ *
+ * @param waitBefore number of replicas ahead of this replica in the download slot queue
+ * @param deaths consecutive server crashes during loads; two or more reduce the number of slots
+ * @param throttled why the node's transfers are throttled; empty if they are not
+ */
+public record NodeDelayReasons(int waitBefore, int deaths, String throttled) {
+    public static final NodeDelayReasons NONE = new NodeDelayReasons(0, 0, "");
+
+    String ofWaiting() {
+        String fewer = deaths < 2
+                ? ""
+                : " (fewer than that: the last " + deaths + " runs of its server ended while loads worked)";
+        return fewer + ", " + waitBefore + " wait before it";
+    }
+}

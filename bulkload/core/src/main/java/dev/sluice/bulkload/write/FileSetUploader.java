@@ -1,0 +1,108 @@
+package dev.sluice.bulkload.write;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockStoreException.Kind;
+import dev.sluice.bulkload.store.Patience;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Uploads the files of a set under names unique to this build, so that an older set stays intact meanwhile. {@link SetSwitch} commits them
+ * as a set.
+ */
+public final class FileSetUploader {
+    private final BlockStore store;
+    private final FileSetLocation location;
+    private final Patience patience;
+    private final MetadataFileWriter files;
+    private final SetSwitch set;
+    private final ConcurrentLinkedQueue<String> written = new ConcurrentLinkedQueue<>();
+
+    public FileSetUploader(
+            BlockStore store, FileSetLocation location, boolean hasSidecars, Patience patience, long nowWallMs) {
+        this.store = store;
+        this.location = location;
+        this.patience = patience;
+        this.files = new MetadataFileWriter(store, hasSidecars, patience);
+        this.set = new SetSwitch(store, location, hasSidecars, patience, nowWallMs);
+    }
+
+    /** Uploads a file and deletes the local copy. */
+    void put(int partitionIndex, Path localFile, SstFile file) throws IOException {
+        String path = location.filePath(partitionIndex, file.name());
+        written.add(path);
+        patience.run(() -> take(localFile, path));
+        files.putSidecar(path, file.md5(), file.size());
+        Files.deleteIfExists(localFile);
+    }
+
+    /** Adds a file by copying it within the store. */
+    public void copy(int partitionIndex, String from, SstFile file) throws IOException {
+        String path = location.filePath(partitionIndex, file.name());
+        written.add(path);
+        try {
+            patience.run(() -> store.copy(from, path));
+            files.putSidecar(path, file.md5(), file.size());
+        } catch (IOException e) {
+            throw beforeCommit(e);
+        }
+    }
+
+    /** Adds a file by linking it within the store. Fails with PERMANENT if the store does not support links. */
+    public void link(int partitionIndex, SstFileName name, String from) throws IOException {
+        String path = location.filePath(partitionIndex, name);
+        written.add(path);
+        patience.run(() -> store.link(from, path));
+    }
+
+    /** Wraps a failure that occurred before {@link #commit} in a message that says which set is in the store. */
+    IOException beforeCommit(IOException failure) {
+        return set.beforeSwitch(failure);
+    }
+
+    /** Uploads a partition's manifest under its digest name. */
+    public void put(int partitionIndex, Manifest manifest) throws IOException {
+        String path = location.manifestPath(partitionIndex, manifest.digest());
+        if (!manifest.files().isEmpty()) {
+            // An empty manifest has the same name for all writers, so only other manifests are rolled back.
+            written.add(path);
+        }
+        files.put(path, manifest.toJson());
+    }
+
+    /**
+     * Commits the uploaded files as a set, replacing any older set.
+     *
+     * @param info the description, with the manifest digests
+     */
+    public void commit(BulkLoadInfo info, List<Manifest> manifests) throws IOException {
+        set.perform(info, manifests);
+    }
+
+    /** Deletes the uploaded files, unless a description that references them may have been committed. */
+    public void giveUp() {
+        if (!set.mayBeDone()) {
+            written.forEach(files::deleteQuietly);
+        }
+    }
+
+    /** A failed upload may already have moved the local file, in which case it cannot be retried. */
+    private void take(Path localFile, String path) throws BlockStoreException {
+        try {
+            store.take(localFile, path);
+        } catch (BlockStoreException e) {
+            throw Files.exists(localFile)
+                    ? e
+                    : new BlockStoreException(Kind.PERMANENT, String.valueOf(e.getMessage()), e);
+        }
+    }
+}

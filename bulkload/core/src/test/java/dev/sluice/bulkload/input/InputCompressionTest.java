@@ -1,0 +1,101 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.github.luben.zstd.ZstdOutputStream;
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowSource;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.zip.GZIPOutputStream;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.tukaani.xz.LZMA2Options;
+import org.tukaani.xz.XZOutputStream;
+
+class InputCompressionTest {
+    private static final byte[] TEXT = "hash_key,value\na,1\n".getBytes(UTF_8);
+    private static final Map<String, Packer> PACKERS = Map.of(
+            ".gz", GZIPOutputStream::new,
+            ".bz2", BZip2CompressorOutputStream::new,
+            ".xz", out -> new XZOutputStream(out, new LZMA2Options(0)),
+            ".zst", ZstdOutputStream::new);
+
+    @TempDir
+    Path directory;
+
+    private interface Packer {
+        OutputStream open(OutputStream out) throws IOException;
+    }
+
+    private static byte[] pack(byte[] content, String end) throws IOException {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (OutputStream out = Objects.requireNonNull(PACKERS.get(end)).open(packed)) {
+            out.write(content);
+        }
+        return packed.toByteArray();
+    }
+
+    private List<String> read(String name, byte[] content) throws IOException {
+        Path file = Files.write(directory.resolve(name), content);
+        ReadOptions options = new ReadOptions(Columns.DEFAULTS, true);
+        try (RowSource rows = RowReaders.openAll(List.of(file), Optional.empty(), options, false)) {
+            return RowFormatTest.read(rows);
+        }
+    }
+
+    @Test
+    void whatIsPackedTwiceIsUnpackedTwice() throws Exception {
+        for (String inner : PACKERS.keySet()) {
+            for (String outer : PACKERS.keySet()) {
+                byte[] packed = pack(pack(TEXT, inner), outer);
+                assertThat(read("a.csv" + inner + outer, packed))
+                        .as(inner + outer)
+                        .containsExactly("a||1|0");
+                assertThatThrownBy(() -> read("a.csv" + outer, Arrays.copyOf(packed, packed.length - 3)))
+                        .as(inner + outer + ", cut off")
+                        .hasMessageContaining("is damaged or cut off");
+            }
+        }
+        byte[] thrice = pack(pack(pack(TEXT, ".gz"), ".gz"), ".gz");
+        assertThatThrownBy(() -> read("a.csv.gz", thrice))
+                .hasMessageContaining("a.csv.gz: is packed more than 2 times: unpack it");
+    }
+
+    /** Each would otherwise be misread as text in another encoding or with an odd header. */
+    @ParameterizedTest
+    @CsvSource({
+        "a.zip, 0, 504b0304, save the sheet as CSV",
+        "a.xls, 0, d0cf11e0a1b11ae1, save the sheet as CSV",
+        "a.tar, 257, 7573746172, is an archive: unpack it",
+        "a.csv, 0, 377abcaf271c, is an archive: unpack it",
+        "a.csv, 0, 526172211a07, is an archive: unpack it",
+        "a.csv, 0, 04224d18, is packed with lz4: unpack it",
+        "part-0, 0, 504152311504, --format=parquet"
+    })
+    void whatIsNoTextIsNamed(String name, int place, String magic, String advice) throws Exception {
+        byte[] content = new byte[512];
+        Arrays.fill(content, 0, place, (byte) 'x');
+        byte[] known = HexFormat.of().parseHex(magic);
+        System.arraycopy(known, 0, content, place, known.length);
+        assertThatThrownBy(() -> read(name, content))
+                .hasMessageContaining(name + ": ")
+                .hasMessageContaining(advice);
+        assertThatThrownBy(() -> read(name + ".gz", pack(content, ".gz"))).hasMessageContaining(advice);
+    }
+}
