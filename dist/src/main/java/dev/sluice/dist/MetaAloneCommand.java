@@ -3,7 +3,7 @@ package dev.sluice.dist;
 import dev.sluice.common.config.Config;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.meta.MetaServer;
-import dev.sluice.meta.journal.LastMember;
+import dev.sluice.meta.journal.QuorumLossRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class MetaAloneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
-        LastMember last = MetaServer.readAlone(Config.load(file, MetaOptions.schema(), overrides));
+        QuorumLossRecovery last = MetaServer.readAlone(Config.load(file, MetaOptions.schema(), overrides));
         out.printf(
                 "Its journal ends with index %d of term %d: cluster %s, %d apps, %d partitions, %d replica servers.%n",
                 last.index(),

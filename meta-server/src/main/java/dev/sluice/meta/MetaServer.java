@@ -32,19 +32,19 @@ import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.OpenAccessWarning;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.time.ThreadEventLoop;
-import dev.sluice.meta.admin.NamedApp;
+import dev.sluice.meta.admin.RequestTargetApp;
 import dev.sluice.meta.http.MetaRoutes;
 import dev.sluice.meta.http.PageRoutes;
 import dev.sluice.meta.image.ImageStore;
-import dev.sluice.meta.image.Rests;
-import dev.sluice.meta.journal.LastMember;
-import dev.sluice.meta.journal.Members;
+import dev.sluice.meta.image.ImageWriteThrottle;
+import dev.sluice.meta.journal.GroupMembership;
+import dev.sluice.meta.journal.QuorumLossRecovery;
 import dev.sluice.meta.journal.RatisJournal;
 import dev.sluice.meta.journal.RatisOptions;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.StoreThreads;
-import dev.sluice.meta.members.Entry;
-import dev.sluice.meta.members.GroupWatch;
+import dev.sluice.meta.members.GroupJoiner;
+import dev.sluice.meta.members.GroupReplacementDetector;
 import dev.sluice.meta.members.JournalRepair;
 import dev.sluice.meta.members.MemberCommands;
 import dev.sluice.meta.state.MetaState;
@@ -88,7 +88,7 @@ public final class MetaServer implements AutoCloseable {
     private @Nullable NettyRpcClient rpcClient;
     private @Nullable RatisJournal journal;
     private @Nullable JournalRepair repair;
-    private @Nullable Entry entry;
+    private @Nullable GroupJoiner entry;
     private @Nullable MetaLeader leader;
     private @Nullable MetaWiring wiring;
     private @Nullable StoreThreads storeThreads;
@@ -97,7 +97,7 @@ public final class MetaServer implements AutoCloseable {
     /** Creates a server from a config with the options of {@link MetaOptions#schema}. */
     public MetaServer(Config config) {
         this.config = config;
-        MetaConflicts.refuse(config);
+        MetaOptionConflicts.refuse(config);
         int port = config.get(MetaOptions.PORT);
         String host = config.get(MetaOptions.HOST);
         self = new HostPort(host, port == 0 ? freePort(host) : port);
@@ -112,15 +112,17 @@ public final class MetaServer implements AutoCloseable {
     }
 
     /** Reads the data of a stopped server, in order to recover after the other members of its group were lost. */
-    public static LastMember readAlone(Config config) throws IOException {
+    public static QuorumLossRecovery readAlone(Config config) throws IOException {
         HostPort self = new HostPort(config.get(MetaOptions.HOST), config.get(MetaOptions.PORT));
-        return LastMember.read(
+        return QuorumLossRecovery.read(
                 raftOptions(config, self, servers(config, self), ServerTlsMode.OFF, AccessRules.OFF), images(config));
     }
 
     private static ImageStore images(Config config) {
         return new ImageStore(
-                new LocalFileSystem(), Path.of(config.get(MetaOptions.DATA_DIR)).resolve("images"), new Rests());
+                new LocalFileSystem(),
+                Path.of(config.get(MetaOptions.DATA_DIR)).resolve("images"),
+                new ImageWriteThrottle());
     }
 
     /** Joins the group and starts serving clients and replica servers. Does not wait for a leader. */
@@ -145,7 +147,7 @@ public final class MetaServer implements AutoCloseable {
         NettyRpcClient others = new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections());
         rpcClient = others;
         long silentMsMax = 2 * config.get(MetaOptions.ELECTION_TIMEOUT_MS);
-        GroupWatch watch = GroupWatch.of(
+        GroupReplacementDetector watch = GroupReplacementDetector.of(
                 loop,
                 self,
                 raft.members(),
@@ -182,11 +184,11 @@ public final class MetaServer implements AutoCloseable {
         wiring = wired;
         EventLog events = new EventLog();
         owner.addListener(events);
-        Entry entering = new Entry(self, servers, raft.members(), others, owner::start, this::onFatal);
+        GroupJoiner entering = new GroupJoiner(self, servers, raft.members(), others, owner::start, this::onFatal);
         entry = entering;
         MemberCommands.register(
                 remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, repairing, owner::state);
-        MetaMeters.register(metrics, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
+        MetaMetrics.register(metrics, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
         metrics.gauge(
                 "damaged_checkpoints",
                 "App checkpoints that this leader found corrupt and that still exist.",
@@ -196,8 +198,8 @@ public final class MetaServer implements AutoCloseable {
         StandardCommands.register(remote, settings, metrics, loop);
         AccessDenialLog denials = new AccessDenialLog();
         metrics.counter("denied_calls", "Calls that were refused since the caller may not make them.", denials::count);
-        RpcAuthorizer guard =
-                RpcAuthorizer.of(config, access, (header, request) -> NamedApp.envsOf(owner.state(), request), denials);
+        RpcAuthorizer guard = RpcAuthorizer.of(
+                config, access, (header, request) -> RequestTargetApp.envsOf(owner.state(), request), denials);
         HttpRoutes routes = new HttpRoutes();
         CommonRoutes.register(
                 routes,
@@ -268,7 +270,7 @@ public final class MetaServer implements AutoCloseable {
     }
 
     /** Shuts down because this server's journal belongs to a group that has been replaced. */
-    private void onReplaced(Members members, List<HostPort> group) {
+    private void onReplaced(GroupMembership members, List<HostPort> group) {
         try {
             members.noteReplaced(group);
         } catch (IOException e) {
@@ -291,7 +293,7 @@ public final class MetaServer implements AutoCloseable {
 
     /** Distinguishes removal from the group from a journal failure, since the journal closes the same way in both cases. */
     private Throwable reasonOf(Throwable cause) {
-        Entry entered = entry;
+        GroupJoiner entered = entry;
         Optional<List<HostPort>> group = entered == null ? Optional.empty() : entered.findGroupWithoutThis();
         if (group.isEmpty()) {
             LOG.error("This meta server cannot go on", cause);

@@ -15,12 +15,12 @@ import dev.sluice.meta.admin.AdminHandlers;
 import dev.sluice.meta.admin.AppCreation;
 import dev.sluice.meta.admin.LiveNodes;
 import dev.sluice.meta.admin.MetaIdentity;
-import dev.sluice.meta.admin.PartitionCare;
+import dev.sluice.meta.admin.PartitionAdmin;
 import dev.sluice.meta.checkpoint.CheckpointAges;
 import dev.sluice.meta.checkpoint.CheckpointDriver;
 import dev.sluice.meta.checkpoint.CheckpointHandlers;
-import dev.sluice.meta.checkpoint.DeleteHandler;
-import dev.sluice.meta.checkpoint.ListHandler;
+import dev.sluice.meta.checkpoint.DeleteCheckpointHandler;
+import dev.sluice.meta.checkpoint.ListCheckpointsHandler;
 import dev.sluice.meta.checkpoint.PolicyHandlers;
 import dev.sluice.meta.checkpoint.RestoreHandlers;
 import dev.sluice.meta.checkpoint.RestoredApps;
@@ -31,9 +31,9 @@ import dev.sluice.meta.epoch.EpochDriver;
 import dev.sluice.meta.epoch.EpochHandlers;
 import dev.sluice.meta.epoch.KeepEpochHandler;
 import dev.sluice.meta.epoch.KeptEpochDriver;
-import dev.sluice.meta.format.FormatKeeper;
+import dev.sluice.meta.format.FormatUpgrader;
 import dev.sluice.meta.guardian.Guardian;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.image.coordination.ImageCommands;
 import dev.sluice.meta.image.coordination.ImageController;
@@ -41,7 +41,7 @@ import dev.sluice.meta.image.coordination.ImageDriver;
 import dev.sluice.meta.image.coordination.ImageFetcher;
 import dev.sluice.meta.image.coordination.ImageHandlers;
 import dev.sluice.meta.image.coordination.ImageWorker;
-import dev.sluice.meta.image.coordination.RestartForecast;
+import dev.sluice.meta.image.coordination.RestartEstimate;
 import dev.sluice.meta.journal.RatisOptions;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
@@ -50,19 +50,19 @@ import dev.sluice.meta.load.LoadDriver;
 import dev.sluice.meta.load.LoadFaults;
 import dev.sluice.meta.load.LoadHandlers;
 import dev.sluice.meta.load.LoadOptions;
-import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.load.ReplicaServerAccess;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.AwaitedNodes;
 import dev.sluice.meta.node.BalanceOptions;
-import dev.sluice.meta.node.ForgetCommand;
-import dev.sluice.meta.node.Freeze;
-import dev.sluice.meta.node.Keeper;
+import dev.sluice.meta.node.ForgetNodeRemoteCommand;
+import dev.sluice.meta.node.GuardianDriver;
+import dev.sluice.meta.node.MassFailureFreeze;
 import dev.sluice.meta.node.NodeOptions;
 import dev.sluice.meta.node.NodeRegistry;
-import dev.sluice.meta.node.Primaries;
+import dev.sluice.meta.node.PrimaryReadiness;
 import dev.sluice.meta.node.ReplicaErrors;
 import dev.sluice.meta.node.ReportListener;
-import dev.sluice.meta.recovery.Survey;
+import dev.sluice.meta.recovery.NodeDiskCollector;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
@@ -108,8 +108,8 @@ public record MetaWiring(
         RetentionDriver retention,
         CheckpointAges ages,
         NodeRegistry registry,
-        PartitionCare care,
-        RestartForecast restart)
+        PartitionAdmin care,
+        RestartEstimate restart)
         implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetaWiring.class);
 
@@ -173,9 +173,10 @@ public record MetaWiring(
         EpochDriver epochDriver = new EpochDriver(owner, loop, registry::send);
         epochs.set(epochDriver);
         KeptEpochDriver keptEpochs = new KeptEpochDriver(owner, loop, registry::isDead);
-        Freeze freeze = new Freeze(registry::standings, () -> config.get(MetaOptions.LIVE_PERCENT_MIN));
+        MassFailureFreeze freeze =
+                new MassFailureFreeze(registry::standings, () -> config.get(MetaOptions.LIVE_PERCENT_MIN));
         IgnoredApps ignoredApps = new IgnoredApps();
-        Keeper keeper = new Keeper(
+        GuardianDriver keeper = new GuardianDriver(
                 loop,
                 owner,
                 registry,
@@ -184,7 +185,7 @@ public record MetaWiring(
                         (state, gpid, learner, view) -> loads.admits(state, gpid, learner)),
                 freeze,
                 () -> balanceOptions(config, ignoredApps));
-        Primaries primaries = new Primaries(loop, owner);
+        PrimaryReadiness primaries = new PrimaryReadiness(loop, owner);
         ReplicaErrors errors = new ReplicaErrors();
         registry.addListener(primaries);
         registry.addListener(errors);
@@ -194,12 +195,12 @@ public record MetaWiring(
         registry.addListener(keptEpochs);
         registry.addListener(keeper);
         owner.addListener(faults);
-        Survey survey = null;
+        NodeDiskCollector survey = null;
         if (config.get(MetaOptions.RECOVER)) {
-            survey = new Survey(loop, functionLevel(config));
+            survey = new NodeDiskCollector(loop, functionLevel(config));
             registry.addListener(survey);
         } else {
-            owner.addListener(new Founder(owner, functionLevel(config)));
+            owner.addListener(new ClusterIdInitializer(owner, functionLevel(config)));
         }
         owner.addListener(primaries);
         owner.addListener(errors);
@@ -219,7 +220,7 @@ public record MetaWiring(
         Supplier<List<HostPort>> others = () -> world.servers().get().stream()
                 .filter(server -> !server.equals(world.self()))
                 .toList();
-        FormatKeeper format = new FormatKeeper(
+        FormatUpgrader format = new FormatUpgrader(
                 loop,
                 owner,
                 world.rpc(),
@@ -229,19 +230,19 @@ public record MetaWiring(
         owner.addListener(format);
         format.register(world.commands());
         owner.addListener(new LeaderLog(world.self()));
-        RestartForecast restart = wireCheckpoints(config, world, others, handlers);
+        RestartEstimate restart = wireCheckpoints(config, world, others, handlers);
 
         AwaitedNodes awaited = new AwaitedNodes(loop, registry, nodeOptions);
         registry.addListener(awaited);
         owner.addListener(awaited);
-        Care care = new Care(registry, primaries, keeper, freeze, awaited);
+        LeaderPartitionAdmin care = new LeaderPartitionAdmin(registry, primaries, keeper, freeze, awaited);
         faultPoints.registerCommand(world.commands(), "meta.fault-point");
         world.commands()
                 .register(
                         ReplicaErrors.NAME,
                         ReplicaErrors.HELP,
                         arguments -> String.join("\n", errors.describe(isIncomplete(owner.state(), care, arguments))));
-        new ForgetCommand(owner, registry).register(world.commands());
+        new ForgetNodeRemoteCommand(owner, registry).register(world.commands());
         BalanceCommands.register(world.commands(), config, () -> keeper.moves().values(), ignoredApps);
         new AdminHandlers(
                         owner,
@@ -261,8 +262,8 @@ public record MetaWiring(
         new CheckpointHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
         new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), ZoneId.systemDefault()).register(gate);
-        new DeleteHandler(owner, retention, retentionThreads).register(gate);
-        new ListHandler(owner, loop, world.stores(), retention, world.storeThreads()).register(gate);
+        new DeleteCheckpointHandler(owner, retention, retentionThreads).register(gate);
+        new ListCheckpointsHandler(owner, loop, world.stores(), retention, world.storeThreads()).register(gate);
         new EpochHandlers(owner, loop, epochDriver, keptEpochs).register(gate);
         new KeepEpochHandler(owner, loop, epochDriver, keptEpochs).register(gate);
         new RestoreHandlers(
@@ -279,7 +280,7 @@ public record MetaWiring(
         return new MetaWiring(loads, saves, retention, ages, registry, care, restart);
     }
 
-    private static RestartForecast wireCheckpoints(
+    private static RestartEstimate wireCheckpoints(
             Config config, World world, Supplier<List<HostPort>> others, RpcHandlers handlers) {
         MetaLeader owner = world.leader();
         EventLoop loop = world.loop();
@@ -299,7 +300,7 @@ public record MetaWiring(
                         (long) config.get(MetaOptions.CHECKPOINT_JOURNAL_MB) << 20,
                         TimeUnit.HOURS.toMillis(config.get(MetaOptions.CHECKPOINT_HOURS))),
                 beatMs);
-        RestartForecast restart = new RestartForecast(loop, owner, worker);
+        RestartEstimate restart = new RestartEstimate(loop, owner, worker);
         owner.addListener(worker);
         owner.addListener(driver);
         owner.addListener(restart);
@@ -316,7 +317,7 @@ public record MetaWiring(
     }
 
     /** Matches unreadable or under-replicated partitions of all apps, or of the app whose id is given. */
-    private static Predicate<Gpid> isIncomplete(MetaState state, PartitionCare care, List<String> appId) {
+    private static Predicate<Gpid> isIncomplete(MetaState state, PartitionAdmin care, List<String> appId) {
         Predicate<Partition> isReadable = care.isReadable();
         return gpid -> {
             Partition partition = state.findPartition(gpid).orElse(null);
@@ -332,7 +333,7 @@ public record MetaWiring(
     /** Only a connected node can be assigned replicas. */
     private static List<LiveNodes.LiveNode> liveNodes(NodeRegistry registry) {
         return registry.standings().entrySet().stream()
-                .map(node -> new LiveNodes.LiveNode(node.getKey(), node.getValue() == Standing.LIVE))
+                .map(node -> new LiveNodes.LiveNode(node.getKey(), node.getValue() == NodeLiveness.LIVE))
                 .toList();
     }
 
@@ -367,7 +368,7 @@ public record MetaWiring(
 
     /** The view of the nodes for loads and checkpoints. It resolves the registry lazily, since that is created later. */
     private record NodesFrom(Supplier<@Nullable NodeRegistry> registry, Supplier<@Nullable EpochDriver> epochs)
-            implements Nodes {
+            implements ReplicaServerAccess {
         @Override
         public long newestEpoch() {
             EpochDriver known = epochs.get();

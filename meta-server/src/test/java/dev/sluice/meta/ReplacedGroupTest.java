@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.config.Config;
-import dev.sluice.meta.journal.LastMember;
+import dev.sluice.meta.journal.QuorumLossRecovery;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -58,7 +58,7 @@ class ReplacedGroupTest {
                 .until(() -> all.stream()
                         .noneMatch(server -> server.state().clusterId().isEmpty()));
         close();
-        LastMember last = MetaServer.readAlone(config(0));
+        QuorumLossRecovery last = MetaServer.readAlone(config(0));
         last.beginGroup();
 
         MetaServer alone = start(0);

@@ -1,12 +1,12 @@
 package dev.sluice.benchmarks.control;
 
+import dev.sluice.meta.journal.ForwardingJournal;
 import dev.sluice.meta.journal.Journal;
-import dev.sluice.meta.journal.JournalAround;
 import dev.sluice.meta.journal.ProposeOutcome;
 import java.util.concurrent.CompletableFuture;
 
 /** A journal decorator that counts proposed entries and their bytes. */
-final class CountedJournal extends JournalAround {
+final class CountedJournal extends ForwardingJournal {
     private long entries;
     private long bytes;
 

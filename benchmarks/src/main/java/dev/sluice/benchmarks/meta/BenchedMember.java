@@ -3,7 +3,7 @@ package dev.sluice.benchmarks.meta;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.image.ImageStore;
-import dev.sluice.meta.image.Rests;
+import dev.sluice.meta.image.ImageWriteThrottle;
 import dev.sluice.meta.journal.RatisJournal;
 import dev.sluice.meta.journal.RatisOptions;
 import dev.sluice.meta.leader.Decision;
@@ -29,7 +29,7 @@ final class BenchedMember implements AutoCloseable {
     /** Opens the data in the directory and joins the group. */
     BenchedMember(Path directory, int self, List<RatisOptions.Member> members) {
         loop = new ThreadEventLoop("benched-" + self);
-        images = new ImageStore(new LocalFileSystem(), directory.resolve("images"), new Rests());
+        images = new ImageStore(new LocalFileSystem(), directory.resolve("images"), new ImageWriteThrottle());
         journal = new RatisJournal(
                 new RatisOptions(
                         directory.resolve("journal"), self, members, "127.0.0.1", FIRST_ELECTION_MS, ELECTION_MS),

@@ -7,7 +7,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.MetaOptions;
-import dev.sluice.meta.format.FormatKeeper;
+import dev.sluice.meta.format.FormatUpgrader;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.NodeStatus;
@@ -88,7 +88,7 @@ public final class Readiness {
     private static String checkFormat(AdminClient admin) {
         try {
             HostPort leader = HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", ""));
-            return admin.remoteCommand(leader, FormatKeeper.COMMAND, List.of());
+            return admin.remoteCommand(leader, FormatUpgrader.COMMAND, List.of());
         } catch (ClientException e) {
             return "unknown: " + e.getMessage();
         }

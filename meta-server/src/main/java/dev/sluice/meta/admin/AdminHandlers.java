@@ -9,7 +9,7 @@ import dev.sluice.common.rpc.NoAuthentication;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.recovery.Survey;
+import dev.sluice.meta.recovery.NodeDiskCollector;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -21,8 +21,8 @@ public final class AdminHandlers {
     private final LiveNodes nodes;
     private final Config config;
     private final MetaIdentity identity;
-    private final PartitionCare care;
-    private final @Nullable Survey survey;
+    private final PartitionAdmin care;
+    private final @Nullable NodeDiskCollector survey;
     private final RemoteCommands commands;
     private final Executor commandExecutor;
 
@@ -36,8 +36,8 @@ public final class AdminHandlers {
             LiveNodes nodes,
             Config config,
             MetaIdentity identity,
-            PartitionCare care,
-            @Nullable Survey survey,
+            PartitionAdmin care,
+            @Nullable NodeDiskCollector survey,
             RemoteCommands commands,
             Executor commandExecutor) {
         this.leader = leader;
@@ -57,7 +57,7 @@ public final class AdminHandlers {
         registerCluster(gate);
         registerCare(gate);
         registerCompaction(gate);
-        AbsentServices.register(gate);
+        UnsupportedRpcHandlers.register(gate);
         NoAuthentication.register(handlers);
         CommandHandler.register(handlers, commands, commandExecutor);
     }
@@ -100,13 +100,18 @@ public final class AdminHandlers {
     }
 
     private void registerCare(LeaderGate gate) {
-        Proposals proposals = new Proposals(care);
-        Diagnosis diagnosis = new Diagnosis(care);
-        Recovery recovery = new Recovery(survey);
+        BalanceProposals proposals = new BalanceProposals(care);
+        LostPartitionDiagnosis diagnosis = new LostPartitionDiagnosis(care);
+        ClusterRecoveryCommand recovery = new ClusterRecoveryCommand(survey);
         gate.delayedUntil(care::whenNodesRegistered)
-                .act(AdminRpcs.PROPOSE_BALANCER, proposals::propose, proposals::begin, Proposals::refuse, false);
-        gate.write(AdminRpcs.DDD_DIAGNOSE, diagnosis::diagnose, Diagnosis::refuse)
-                .act(AdminRpcs.START_RECOVERY, recovery::start, Function.identity(), Recovery::refuse, true);
+                .act(AdminRpcs.PROPOSE_BALANCER, proposals::propose, proposals::begin, BalanceProposals::refuse, false);
+        gate.write(AdminRpcs.DDD_DIAGNOSE, diagnosis::diagnose, LostPartitionDiagnosis::refuse)
+                .act(
+                        AdminRpcs.START_RECOVERY,
+                        recovery::start,
+                        Function.identity(),
+                        ClusterRecoveryCommand::refuse,
+                        true);
     }
 
     private void registerCompaction(LeaderGate gate) {

@@ -5,7 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.ClusterView;
-import dev.sluice.meta.guardian.Recall;
+import dev.sluice.meta.guardian.RecallPlanner;
 import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
@@ -43,9 +43,9 @@ final class AppCommands {
 
     private final Config config;
     private final ClusterClock clock;
-    private final PartitionCare care;
+    private final PartitionAdmin care;
 
-    AppCommands(Config config, ClusterClock clock, PartitionCare care) {
+    AppCommands(Config config, ClusterClock clock, PartitionAdmin care) {
         this.config = config;
         this.clock = clock;
         this.care = care;
@@ -120,22 +120,23 @@ final class AppCommands {
         List<Configuration> changed = new ArrayList<>();
         List<Suspension> suspensions = new ArrayList<>();
         for (Partition partition : state.partitionsOf(recalled.appId())) {
-            Recall.Outcome outcome = Recall.of(state, partition, view);
-            if (outcome instanceof Recall.Undecided undecided) {
+            RecallPlanner.Outcome outcome = RecallPlanner.of(state, partition, view);
+            if (outcome instanceof RecallPlanner.Undecided undecided) {
                 return Decision.reply(refuseRecall(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
                         .setHintMessage("waiting for " + undecided.server() + " to report its copy of partition "
                                 + partition.gpid() + ": try again"));
             }
-            if (outcome instanceof Recall.Blocked blocked) {
+            if (outcome instanceof RecallPlanner.Blocked blocked) {
                 return Decision.reply(refuseRecall(ErrorCode.ERR_INVALID_STATE)
                         .setHintMessage("no running member has a copy of partition " + partition.gpid() + ", and "
                                 + blocked.server() + " may have the most complete one: start that server, or run"
                                 + " 'forget_node " + blocked.server() + "' if it is gone for good, and recall again"));
             }
-            if (outcome instanceof Recall.Suspended suspended) {
+            if (outcome instanceof RecallPlanner.Suspended suspended) {
                 suspensions.add(suspended.suspension());
             }
-            if (outcome instanceof Recall.Ready ready && !ready.configuration().equals(partition.configuration())) {
+            if (outcome instanceof RecallPlanner.Ready ready
+                    && !ready.configuration().equals(partition.configuration())) {
                 changed.add(ready.configuration());
             }
         }

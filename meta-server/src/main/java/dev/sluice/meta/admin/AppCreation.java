@@ -24,10 +24,10 @@ public final class AppCreation {
 
     private final LiveNodes nodes;
     private final Config config;
-    private final PartitionCare care;
+    private final PartitionAdmin care;
 
     /** Creates the command factory. {@code care} tells whether the cluster is frozen. */
-    public AppCreation(LiveNodes nodes, Config config, PartitionCare care) {
+    public AppCreation(LiveNodes nodes, Config config, PartitionAdmin care) {
         this.nodes = nodes;
         this.config = config;
         this.care = care;

@@ -16,9 +16,9 @@ import java.util.Optional;
 
 /** Gets and sets an app's atomic-idempotent flag for Pegasus' tools. It has no effect, since mutations always carry results. */
 final class AtomicIdempotence {
-    private final PartitionCare care;
+    private final PartitionAdmin care;
 
-    AtomicIdempotence(PartitionCare care) {
+    AtomicIdempotence(PartitionAdmin care) {
         this.care = care;
     }
 

@@ -34,9 +34,9 @@ final class ManualCompaction {
     private static final int TARGET_LEVEL_OF_ENGINE = -1;
     private static final String SUCCEED = "succeed";
 
-    private final PartitionCare care;
+    private final PartitionAdmin care;
 
-    ManualCompaction(PartitionCare care) {
+    ManualCompaction(PartitionAdmin care) {
         this.care = care;
     }
 

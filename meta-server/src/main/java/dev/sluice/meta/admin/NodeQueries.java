@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 final class NodeQueries {
     private final LiveNodes nodes;
     private final MetaIdentity identity;
-    private final PartitionCare care;
+    private final PartitionAdmin care;
     /** A cache, written from any thread. */
     private volatile @Nullable Spread lastSpread;
 
-    NodeQueries(LiveNodes nodes, MetaIdentity identity, PartitionCare care) {
+    NodeQueries(LiveNodes nodes, MetaIdentity identity, PartitionAdmin care) {
         this.care = care;
         this.nodes = nodes;
         this.identity = identity;

@@ -22,9 +22,9 @@ final class ReplicaCounts {
 
     private final LiveNodes nodes;
     private final Config config;
-    private final PartitionCare care;
+    private final PartitionAdmin care;
 
-    ReplicaCounts(LiveNodes nodes, Config config, PartitionCare care) {
+    ReplicaCounts(LiveNodes nodes, Config config, PartitionAdmin care) {
         this.nodes = nodes;
         this.config = config;
         this.care = care;
@@ -44,7 +44,7 @@ final class ReplicaCounts {
     }
 
     /** True if too few nodes are alive for an allowed count, but the leader is new and more may register. */
-    static boolean isTooEarly(int count, Config config, LiveNodes nodes, PartitionCare care) {
+    static boolean isTooEarly(int count, Config config, LiveNodes nodes, PartitionAdmin care) {
         return care.awaitsNodes()
                 && count > nodes.aliveCount()
                 && count >= config.get(AdminOptions.MIN_ALLOWED_REPLICA_COUNT)

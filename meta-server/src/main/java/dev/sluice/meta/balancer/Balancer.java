@@ -1,7 +1,7 @@
 package dev.sluice.meta.balancer;
 
 import dev.sluice.common.Gpid;
-import dev.sluice.meta.balancer.Layout.AppLayout;
+import dev.sluice.meta.balancer.ProjectedPlacement.AppLayout;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.Move.Kind;
@@ -18,13 +18,13 @@ import java.util.Optional;
  */
 public final class Balancer {
     /** Returns the moves to start now. */
-    public Map<Gpid, Move> plan(MetaState state, ClusterView view, Situation situation) {
+    public Map<Gpid, Move> plan(MetaState state, ClusterView view, BalanceConstraints situation) {
         Map<Gpid, Move> planned = new LinkedHashMap<>();
         int free = situation.movesMax() - situation.moves().size();
         if (free <= 0) {
             return planned;
         }
-        Layout layout = Layout.of(state, view, situation);
+        ProjectedPlacement layout = ProjectedPlacement.of(state, view, situation);
         while (planned.size() < free && planSwitch(layout, view, situation, planned)) {
             // planSwitch applies each move to the layout.
         }
@@ -39,12 +39,13 @@ public final class Balancer {
         return planned;
     }
 
-    private static boolean planSwitch(Layout layout, ClusterView view, Situation situation, Map<Gpid, Move> planned) {
+    private static boolean planSwitch(
+            ProjectedPlacement layout, ClusterView view, BalanceConstraints situation, Map<Gpid, Move> planned) {
         for (AppLayout app : layout.apps()) {
             if (!situation.isTurnOf(app.id(), planned)) {
                 continue;
             }
-            Optional<Switches.Switch> found = Switches.next(app, layout);
+            Optional<PrimarySwitchPlanner.Switch> found = PrimarySwitchPlanner.next(app, layout);
             if (found.isPresent()) {
                 Gpid gpid = found.get().configuration().gpid();
                 plan(layout, app, gpid, Move.primary(found.get().to(), view.wallMs()), planned);
@@ -54,14 +55,15 @@ public final class Balancer {
         return false;
     }
 
-    private static boolean planCopy(Layout layout, ClusterView view, Situation situation, Map<Gpid, Move> planned) {
+    private static boolean planCopy(
+            ProjectedPlacement layout, ClusterView view, BalanceConstraints situation, Map<Gpid, Move> planned) {
         for (AppLayout app : layout.apps()) {
             if (!situation.isTurnOf(app.id(), planned)) {
                 continue;
             }
-            Optional<Copies.Copy> found = Copies.next(app, layout);
+            Optional<ReplicaCopyPlanner.Copy> found = ReplicaCopyPlanner.next(app, layout);
             if (found.isPresent()) {
-                Copies.Copy copy = found.get();
+                ReplicaCopyPlanner.Copy copy = found.get();
                 Move move = Move.replica(copy.from(), copy.to(), copy.configuration(), view.wallMs());
                 plan(layout, app, copy.configuration().gpid(), move, planned);
                 return true;
@@ -70,7 +72,7 @@ public final class Balancer {
         return false;
     }
 
-    private static void plan(Layout layout, AppLayout app, Gpid gpid, Move move, Map<Gpid, Move> planned) {
+    private static void plan(ProjectedPlacement layout, AppLayout app, Gpid gpid, Move move, Map<Gpid, Move> planned) {
         layout.tryOut(app, gpid, move);
         planned.put(gpid, move);
     }

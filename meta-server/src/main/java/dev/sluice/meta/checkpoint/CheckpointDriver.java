@@ -14,7 +14,7 @@ import dev.sluice.meta.checkpoint.lifecycle.RunPhase;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
-import dev.sluice.meta.load.Nodes;
+import dev.sluice.meta.load.ReplicaServerAccess;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.ReportListener;
 import dev.sluice.meta.state.CheckpointRecord;
@@ -51,7 +51,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private final EventLoop loop;
     private final BlockStores stores;
     private final CheckpointFiles files;
-    private final Nodes nodes;
+    private final ReplicaServerAccess nodes;
     private final Map<Integer, Running> running = new HashMap<>();
     /** 0 while this server does not lead. */
     private long leadingTerm;
@@ -64,7 +64,11 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
 
     /** Creates the driver, which is active only while this server leads. */
     public CheckpointDriver(
-            MetaLeader leader, EventLoop loop, BlockStores stores, StoreExecutors storeThreads, Nodes nodes) {
+            MetaLeader leader,
+            EventLoop loop,
+            BlockStores stores,
+            StoreExecutors storeThreads,
+            ReplicaServerAccess nodes) {
         this.leader = leader;
         this.loop = loop;
         this.stores = stores;

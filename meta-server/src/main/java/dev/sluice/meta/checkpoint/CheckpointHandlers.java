@@ -87,8 +87,8 @@ public final class CheckpointHandlers {
     private record Target(Place place, BlockStore store) {}
 
     private CompletableFuture<StartBackupAppResponse> start(StartBackupAppRequest request) {
-        return StoreQuestion.ask(
-                StoreQuestion.threads(
+        return StoreLookup.ask(
+                StoreLookup.threads(
                         stores,
                         storeThreads,
                         request.getPlace(),

@@ -33,23 +33,27 @@ public final class PolicyHandlers {
     /** Registers the handlers. */
     public void register(LeaderGate gate) {
         gate.begin(AdminRpcs.ADD_BACKUP_POLICY, this::add, error -> CheckpointHandlers.changed(error, ""))
-                .read(AdminRpcs.QUERY_BACKUP_POLICY, Policies::query, error -> Policies.answer(error, ""))
+                .read(
+                        AdminRpcs.QUERY_BACKUP_POLICY,
+                        BackupPolicyRules::query,
+                        error -> BackupPolicyRules.answer(error, ""))
                 .write(
                         AdminRpcs.MODIFY_BACKUP_POLICY,
-                        request -> (state, wallMs) -> Policies.modify(state, wallMs, request),
+                        request -> (state, wallMs) -> BackupPolicyRules.modify(state, wallMs, request),
                         error -> CheckpointHandlers.changed(error, ""));
     }
 
     /** A policy's checkpoints are stored in a directory named after it. */
     private CompletableFuture<BackupChangeResponse> add(AddBackupPolicyRequest request) {
-        return StoreQuestion.ask(
-                StoreQuestion.threads(
+        return StoreLookup.ask(
+                StoreLookup.threads(
                         stores, storeThreads, null, request.getProviderType(), "/" + request.getPolicyName(), ""),
                 () -> ScheduleHandlers.directory(
                         stores,
                         CheckpointHandlers.place(
                                 stores, null, request.getProviderType(), "/" + request.getPolicyName())),
-                directory -> leader.submit((state, wallMs) -> Policies.add(state, wallMs, request, directory, zone)),
+                directory -> leader.submit(
+                        (state, wallMs) -> BackupPolicyRules.add(state, wallMs, request, directory, zone)),
                 CheckpointHandlers::changed);
     }
 }

@@ -117,8 +117,8 @@ public final class RestoreHandlers {
     private record Found(LoadSource source, BulkLoadInfo info, boolean hasMarks) {}
 
     private CompletableFuture<CreateAppResponse> start(StartRestoreRequest request) {
-        return StoreQuestion.ask(
-                StoreQuestion.threads(
+        return StoreLookup.ask(
+                StoreLookup.threads(
                         stores,
                         storeThreads,
                         request.getPlace(),

@@ -42,7 +42,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private final EventLoop loop;
     private final StoreExecutors storeThreads;
     private final StopSignal closing = new StopSignal();
-    private final MadeCheckpoints files;
+    private final CompletedCheckpointFiles files;
     private final TransferThrottle throttle;
     /** Why checkpoints are corrupt, by epoch. Journaled from format 7 on; every leader verifies again before it deletes. */
     private final Map<Long, String> damage = new ConcurrentHashMap<>();
@@ -59,7 +59,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         this.leader = leader;
         this.loop = loop;
         this.storeThreads = storeThreads;
-        this.files = new MadeCheckpoints(stores, closing);
+        this.files = new CompletedCheckpointFiles(stores, closing);
         this.throttle = new TransferThrottle(VERIFY_BYTES_PER_SECOND, loop);
     }
 

@@ -59,8 +59,8 @@ public final class ScheduleHandlers {
         if (!wanted.isSetPlace()) {
             return leader.submit(decide(wanted, Optional.empty()));
         }
-        return StoreQuestion.ask(
-                StoreQuestion.threads(stores, storeThreads, wanted.getPlace(), null, null, ""),
+        return StoreLookup.ask(
+                StoreLookup.threads(stores, storeThreads, wanted.getPlace(), null, null, ""),
                 () -> directory(stores, CheckpointHandlers.place(stores, wanted.getPlace(), null, null)),
                 directory -> leader.submit(decide(wanted, Optional.of(directory))),
                 CheckpointHandlers::changed);

@@ -40,17 +40,17 @@ import org.jspecify.annotations.Nullable;
  *       confirmed that it stopped serving.
  * </ol>
  *
- * <p>A silent or arriving member blocks every decision that depends on it. {@link Arrivals} handles arriving members, and an {@link
- * Election} resumes a suspended partition. A member that has announced its departure counts as dead at once if enough others remain.
+ * <p>A silent or arriving member blocks every decision that depends on it. {@link NodeRestartPlanner} handles arriving members, and an {@link
+ * PrimaryElection} resumes a suspended partition. A member that has announced its departure counts as dead at once if enough others remain.
  */
 public final class Guardian {
     private static final int STAYING_MEMBERS_MIN = 2;
 
     private final long replaceDelayMs;
-    private final Admission admission;
+    private final LearnerAdmission admission;
 
     /** Creates a guardian that waits {@code replaceDelayMs} for a removed member to return before replacing it. */
-    public Guardian(long replaceDelayMs, Admission admission) {
+    public Guardian(long replaceDelayMs, LearnerAdmission admission) {
         this.replaceDelayMs = replaceDelayMs;
         this.admission = admission;
     }
@@ -60,7 +60,7 @@ public final class Guardian {
      *
      * @param wishes the current learners, moves and handovers of all partitions
      */
-    public Plan plan(MetaState state, Collection<Gpid> partitions, ClusterView view, Wishes wishes) {
+    public GuardianPlan plan(MetaState state, Collection<Gpid> partitions, ClusterView view, PendingChanges wishes) {
         Round round = new Round(state, view, wishes);
         for (Gpid gpid : partitions) {
             Partition partition = state.findPartition(gpid).orElse(null);
@@ -71,7 +71,7 @@ public final class Guardian {
                 round.movesEnded.put(gpid, "the app is not there any more");
             }
         }
-        return new Plan(
+        return new GuardianPlan(
                 round.configurations,
                 round.learnersWanted,
                 round.handingOver,
@@ -85,7 +85,7 @@ public final class Guardian {
     private final class Round {
         private final MetaState state;
         private final ClusterView view;
-        private final Wishes wishes;
+        private final PendingChanges wishes;
         private final List<Configuration> configurations = new ArrayList<>();
         private final Map<Gpid, List<HostPort>> learnersWanted = new LinkedHashMap<>();
         private final Set<Gpid> handingOver = new LinkedHashSet<>();
@@ -95,7 +95,7 @@ public final class Guardian {
         private long againAtMs = Long.MAX_VALUE;
         private @Nullable Placement placement;
 
-        Round(MetaState state, ClusterView view, Wishes wishes) {
+        Round(MetaState state, ClusterView view, PendingChanges wishes) {
             this.state = state;
             this.view = view;
             this.wishes = wishes;
@@ -109,7 +109,8 @@ public final class Guardian {
             }
             if (partition.waitsForElection()) {
                 waiting.put(
-                        partition.gpid(), Election.of(state, partition, view).describe());
+                        partition.gpid(),
+                        PrimaryElection.of(state, partition, view).describe());
                 return;
             }
             if (learners.isEmpty() && isComplete(app, partition, primary)) {
@@ -118,7 +119,7 @@ public final class Guardian {
             keepLearners(
                     partition,
                     learners.stream().filter(node -> mayLearn(node, partition)).toList());
-            Standing standing = view.standing(primary);
+            NodeLiveness standing = view.standing(primary);
             boolean failed = isFailed(primary, partition);
             if (isGone(primary, partition) || failed) {
                 Optional<Configuration> next = withNewPrimary(partition, primary);
@@ -126,13 +127,13 @@ public final class Guardian {
                     configurations.add(next.get());
                 } else if (failed && wantsNewBallot(primary, partition)) {
                     configurations.add(partition.configuration().next(primary, partition.secondaries()));
-                } else if (failed && standing != Standing.DEAD) {
+                } else if (failed && standing != NodeLiveness.DEAD) {
                     waiting.put(partition.gpid(), "primary " + primary + " has failed and is the last with the data");
                     learnersWanted(app, partition, learners, null);
                 } else {
                     waiting.put(partition.gpid(), "no member is alive: " + describe(partition));
                 }
-            } else if (standing == Standing.LIVE) {
+            } else if (standing == NodeLiveness.LIVE) {
                 maintain(app, partition, learners);
             } else {
                 waiting.put(partition.gpid(), "primary " + primary + " is " + standing);
@@ -192,7 +193,7 @@ public final class Guardian {
 
         /** Ranks by ballot and prepared decree. Ties go to the node with the fewest primaries. */
         private Comparator<HostPort> bestToLead(Gpid gpid) {
-            return Fitness.byData(gpid, view)
+            return ReplicaRanking.byData(gpid, view)
                     .thenComparing(placement().byPrimaries(gpid).reversed());
         }
 
@@ -205,16 +206,16 @@ public final class Guardian {
                 configurations.add(partition.configuration().without(leaving));
                 return;
             }
-            Stride stride = move == null
+            MoveStep stride = move == null
                     ? null
-                    : Stride.of(
+                    : MoveStep.of(
                             move,
                             partition,
                             view,
                             said,
                             wishes.asked().getOrDefault(partition.gpid(), 0L),
                             app.maxReplicaCount());
-            HostPort extra = move != null && stride != null && stride.kind() == Stride.Kind.LEARN ? move.add() : null;
+            HostPort extra = move != null && stride != null && stride.kind() == MoveStep.Kind.LEARN ? move.add() : null;
             int missing =
                     app.maxReplicaCount() - partition.configuration().members().size();
             Optional<HostPort> joining = learners.stream()
@@ -241,7 +242,7 @@ public final class Guardian {
             }
         }
 
-        private void advance(Partition partition, Move move, Stride stride) {
+        private void advance(Partition partition, Move move, MoveStep stride) {
             Configuration now = partition.configuration();
             switch (stride.kind()) {
                 case LEARN -> againAtMs = Math.min(againAtMs, move.untilMs());
@@ -332,7 +333,7 @@ public final class Guardian {
                     .filter(node -> view.findReplica(node, gpid)
                             .filter(replica -> !replica.isFailed())
                             .isPresent())
-                    .max(Fitness.of(gpid, view));
+                    .max(ReplicaRanking.of(gpid, view));
             if (withData.isPresent()) {
                 return withData;
             }
@@ -371,8 +372,8 @@ public final class Guardian {
         }
 
         private boolean mayLearn(HostPort node, Partition partition) {
-            Standing standing = view.standing(node);
-            return (standing == Standing.LIVE || standing == Standing.SILENT)
+            NodeLiveness standing = view.standing(node);
+            return (standing == NodeLiveness.LIVE || standing == NodeLiveness.SILENT)
                     && !view.hasLeft(node)
                     && !partition.configuration().hasMember(node)
                     && !isLost(node, partition);
@@ -401,7 +402,7 @@ public final class Guardian {
          * the sole member, or the partition could restart only from that one disk.
          */
         private boolean isGone(HostPort member, Partition partition) {
-            if (view.standing(member) == Standing.DEAD) {
+            if (view.standing(member) == NodeLiveness.DEAD) {
                 return true;
             }
             return view.hasLeft(member) && fitMembers(partition) >= STAYING_MEMBERS_MIN;

@@ -9,11 +9,11 @@ import java.util.Optional;
  *
  * @param incarnation the latest incarnation seen; 0 if this leader has seen none
  * @param replicas the replicas reported by that incarnation
- * @param hasLeft whether that incarnation has given up its lease, so that it serves nothing even while {@link Standing#SILENT}
+ * @param hasLeft whether that incarnation has given up its lease, so that it serves nothing even while {@link NodeLiveness#SILENT}
  */
-public record NodeView(Standing standing, long incarnation, Map<Gpid, ReplicaView> replicas, boolean hasLeft) {
+public record NodeView(NodeLiveness standing, long incarnation, Map<Gpid, ReplicaView> replicas, boolean hasLeft) {
     /** Creates the view of a node that has not announced its departure. */
-    public NodeView(Standing standing, long incarnation, Map<Gpid, ReplicaView> replicas) {
+    public NodeView(NodeLiveness standing, long incarnation, Map<Gpid, ReplicaView> replicas) {
         this(standing, incarnation, replicas, false);
     }
 

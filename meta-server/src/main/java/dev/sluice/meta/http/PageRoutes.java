@@ -55,7 +55,7 @@ public final class PageRoutes {
 
     private final LocalCalls calls;
     private final PageState state;
-    private final PageGuard guard;
+    private final WebPageCsrfGuard guard;
     private final Supplier<Optional<HostPort>> leader;
     private final Clock clock;
     private CompletableFuture<Optional<Map<String, Object>>> last = CompletableFuture.completedFuture(Optional.empty());
@@ -63,7 +63,11 @@ public final class PageRoutes {
     private boolean isOld = true;
 
     private PageRoutes(
-            LocalCalls calls, PageState state, PageGuard guard, Supplier<Optional<HostPort>> leader, Clock clock) {
+            LocalCalls calls,
+            PageState state,
+            WebPageCsrfGuard guard,
+            Supplier<Optional<HostPort>> leader,
+            Clock clock) {
         this.calls = calls;
         this.state = state;
         this.guard = guard;
@@ -87,7 +91,7 @@ public final class PageRoutes {
             BooleanSupplier mayAct,
             Supplier<Set<String>> names) {
         PageRoutes page =
-                new PageRoutes(calls, new PageState(calls, state), new PageGuard(mayAct, names), leader, clock);
+                new PageRoutes(calls, new PageState(calls, state), new WebPageCsrfGuard(mayAct, names), leader, clock);
         RouteResponse html = file("page.html", "text/html; charset=utf-8");
         RouteResponse css = file("page.css", "text/css; charset=utf-8");
         RouteResponse script = file("page.js", "text/javascript; charset=utf-8");

@@ -151,7 +151,7 @@ final class PageState {
                         ? "generation " + plan.rollbackTo()
                         : plan.source().provider() + ":"
                                 + plan.source().location().directory());
-        fields.putAll(WorkView.of(call(AdminRpcs.QUERY_BULK_LOAD_STATUS, new QueryBulkLoadRequest(app.name()))));
+        fields.putAll(WebPageProgress.of(call(AdminRpcs.QUERY_BULK_LOAD_STATUS, new QueryBulkLoadRequest(app.name()))));
         return fields;
     }
 
@@ -165,7 +165,7 @@ final class PageState {
         List<BackupItem> items = call(AdminRpcs.QUERY_BACKUP_STATUS, new QueryBackupStatusRequest().setAppId(app.id()))
                 .getBackupItems();
         if (items != null && !items.isEmpty()) {
-            fields.putAll(WorkView.of(items.get(0)));
+            fields.putAll(WebPageProgress.of(items.get(0)));
         }
         return fields;
     }

@@ -34,7 +34,7 @@ public final class ImageStore {
         this(files, directory, () -> {});
     }
 
-    /** Creates a store that calls {@code rest} after each small step of writing an image, see {@link Rests}. */
+    /** Creates a store that calls {@code rest} after each small step of writing an image, see {@link ImageWriteThrottle}. */
     public ImageStore(FileSystem files, Path directory, Runnable rest) {
         this.files = files;
         this.directory = directory;

@@ -47,13 +47,13 @@ final class GroupId {
     }
 
     static void note(Path directory, String group) throws IOException {
-        SmallFile.write(directory.resolve(FILE), UUID.fromString(group) + "\n");
+        AtomicTextFile.write(directory.resolve(FILE), UUID.fromString(group) + "\n");
     }
 
     /** Records that the journal's group was replaced by a group with the given members. */
     static void noteReplaced(Path directory, List<HostPort> successors) throws IOException {
         String addresses = successors.stream().map(HostPort::toString).collect(Collectors.joining(","));
-        SmallFile.write(directory.resolve(REPLACED), of(directory).getUuid() + " " + addresses + "\n");
+        AtomicTextFile.write(directory.resolve(REPLACED), of(directory).getUuid() + " " + addresses + "\n");
     }
 
     /** The members of the group that replaced the journal's group; empty if it was not replaced. */

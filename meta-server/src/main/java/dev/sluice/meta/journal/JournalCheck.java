@@ -101,7 +101,7 @@ public final class JournalCheck {
     public static Path moveAside(RatisOptions options, ImageStore images) throws IOException {
         Files.createDirectories(options.directory());
         for (String name : list(options.directory())) {
-            LastMember.requireStopped(options.directory().resolve(name));
+            QuorumLossRecovery.requireStopped(options.directory().resolve(name));
         }
         Path aside = options.directory().resolveSibling("damaged");
         FileUtils.deleteFully(aside);

@@ -1,6 +1,6 @@
 package dev.sluice.meta.journal;
 
-import dev.sluice.meta.journal.Members.Majority;
+import dev.sluice.meta.journal.GroupMembership.Majority;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -57,6 +57,6 @@ final class MemberId {
     }
 
     private static void note(Path directory, String id) throws IOException {
-        SmallFile.write(directory.resolve(FILE), id + "\n");
+        AtomicTextFile.write(directory.resolve(FILE), id + "\n");
     }
 }

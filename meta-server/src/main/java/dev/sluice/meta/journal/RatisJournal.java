@@ -49,7 +49,7 @@ public final class RatisJournal implements Journal {
 
     private final RatisOptions options;
     private final ImageStore images;
-    private final Members members;
+    private final GroupMembership members;
     private final LeaderLease lease;
     private final Followers followers;
     private final ClientId clientId = ClientId.randomId();
@@ -66,7 +66,7 @@ public final class RatisJournal implements Journal {
     public RatisJournal(RatisOptions options, ImageStore images) {
         this.options = options;
         this.images = images;
-        this.members = new Members(options);
+        this.members = new GroupMembership(options);
         this.lease = new LeaderLease(members::majorities, options.leaseMs());
         this.followers = new Followers(lease);
         this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -146,7 +146,7 @@ public final class RatisJournal implements Journal {
     }
 
     /** The membership of the group. */
-    public Members members() {
+    public GroupMembership members() {
         return members;
     }
 

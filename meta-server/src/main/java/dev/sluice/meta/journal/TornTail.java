@@ -23,7 +23,7 @@ public record TornTail(Path segment, int position, long lastTerm, long lastIndex
 
     /** Removes the incomplete entry. Fails if a running server has the journal open. */
     public void cut() throws IOException {
-        LastMember.requireStopped(segment.resolve("../..").normalize());
+        QuorumLossRecovery.requireStopped(segment.resolve("../..").normalize());
         try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
             file.truncate(position);
             file.force(true);

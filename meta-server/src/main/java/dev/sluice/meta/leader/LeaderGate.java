@@ -282,12 +282,12 @@ public final class LeaderGate {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof ChangeTooLongException) {
-            return Hints.with(refuse.apply(ErrorCode.ERR_CAPACITY_EXCEEDED), String.valueOf(cause.getMessage()));
+            return ReplyHints.with(refuse.apply(ErrorCode.ERR_CAPACITY_EXCEEDED), String.valueOf(cause.getMessage()));
         }
         if (cause instanceof NotLeaderException) {
             return refuse.apply(ErrorCode.ERR_FORWARD_TO_OTHERS);
         }
         LOG.error("A request could not be decided", cause);
-        return Hints.with(refuse.apply(ErrorCode.ERR_UNKNOWN), String.valueOf(cause.getMessage()));
+        return ReplyHints.with(refuse.apply(ErrorCode.ERR_UNKNOWN), String.valueOf(cause.getMessage()));
     }
 }

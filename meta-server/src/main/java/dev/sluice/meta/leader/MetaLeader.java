@@ -51,7 +51,7 @@ public final class MetaLeader {
     private final Consumer<Throwable> onFatal;
     private final List<StateListener> listeners = new ArrayList<>();
     private final Deque<Waiting<?>> queue = new ArrayDeque<>();
-    private final Backlog backlog = new Backlog();
+    private final ReplayBacklog backlog = new ReplayBacklog();
     private volatile MetaState state = MetaState.EMPTY;
     private volatile long leadingTerm;
     private JournalPosition applied = JournalPosition.START;

@@ -9,7 +9,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.ChangeTooLongException;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.leader.Pace;
+import dev.sluice.meta.leader.ScanInterval;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.LoadRecord.LoadChanged;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class LoadDecisions {
 
     private final MetaLeader leader;
     private final EventLoop loop;
-    private final Nodes nodes;
+    private final ReplicaServerAccess nodes;
     private final LoadFaults faults;
     private final Function<AppLoad, LoadReports> reportsOf;
     private final Consumer<AppLoad> onNotRecorded;
@@ -49,7 +49,7 @@ final class LoadDecisions {
     LoadDecisions(
             MetaLeader leader,
             EventLoop loop,
-            Nodes nodes,
+            ReplicaServerAccess nodes,
             LoadFaults faults,
             Function<AppLoad, LoadReports> reportsOf,
             Consumer<AppLoad> onNotRecorded) {
@@ -96,7 +96,7 @@ final class LoadDecisions {
         }
         long nowMs = loop.nowMs();
         int partitions = leader.state().findApp(appId).map(App::partitionCount).orElse(0);
-        long pauseMs = Pace.pauseAfterNewsMs(ASK_MS, partitions);
+        long pauseMs = ScanInterval.pauseAfterNewsMs(ASK_MS, partitions);
         long atMs = Math.max(nowMs, askedAtMs.getOrDefault(appId, nowMs - pauseMs) + pauseMs);
         askedAtMs.put(appId, atMs);
         loop.schedule(atMs - nowMs, () -> {

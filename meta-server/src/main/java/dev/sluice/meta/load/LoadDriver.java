@@ -44,12 +44,12 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private static final long STORE_LIMIT_MS = 120_000;
 
     private final MetaLeader leader;
-    private final Nodes nodes;
+    private final ReplicaServerAccess nodes;
     private final LoadFaults faults;
     private final ManifestReader manifests;
     private final ManifestPinning pinning;
     private final LoadDecisions decisions;
-    private final TurnsDriver turns;
+    private final PublishTurnsDriver turns;
     private final Map<Integer, LoadReports> reports = new HashMap<>();
 
     /**
@@ -63,7 +63,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
             EventLoop loop,
             BlockStores stores,
             StoreExecutors storeThreads,
-            Nodes nodes,
+            ReplicaServerAccess nodes,
             LoadFaults faults,
             LoadOptions options) {
         this.leader = leader;
@@ -72,8 +72,8 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         this.manifests = new ManifestReader(stores, STORE_LIMIT_MS, options.tinyFilesMax(), loop, storeThreads);
         this.decisions = new LoadDecisions(leader, loop, nodes, faults, this::reportsOf, this::reconsider);
         this.pinning = new ManifestPinning(leader, loop, nodes, manifests, decisions);
-        this.turns =
-                new TurnsDriver(leader, loop, nodes, options.nodeIngestingMax(), this::reportsOf, decisions::isLeading);
+        this.turns = new PublishTurnsDriver(
+                leader, loop, nodes, options.nodeIngestingMax(), this::reportsOf, decisions::isLeading);
         faults.onRelease(() -> loop.execute(() -> {
             if (decisions.isLeading()) {
                 reconsiderAll();
@@ -221,7 +221,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         return known;
     }
 
-    Nodes nodes() {
+    ReplicaServerAccess nodes() {
         return nodes;
     }
 

@@ -17,7 +17,7 @@ import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.load.StartCheck.Refusal;
+import dev.sluice.meta.load.LoadStartCheck.Refusal;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.LoadRecord.LoadCleared;
 import dev.sluice.meta.state.LoadRecord.LoadStarted;
@@ -96,9 +96,9 @@ public final class LoadHandlers {
     }
 
     private CompletableFuture<StartBulkLoadResponse> start(StartBulkLoadRequest request) {
-        StartCheck check;
+        LoadStartCheck check;
         try {
-            check = StartCheck.of(leader.state(), request);
+            check = LoadStartCheck.of(leader.state(), request);
         } catch (Refusal e) {
             return CompletableFuture.completedFuture(refused(e));
         }
@@ -120,7 +120,7 @@ public final class LoadHandlers {
         return started(refusal.code(), String.valueOf(refusal.getMessage()));
     }
 
-    private static StartBulkLoadResponse refused(StartCheck check, Throwable failure) {
+    private static StartBulkLoadResponse refused(LoadStartCheck check, Throwable failure) {
         if (failure instanceof Refusal refusal) {
             return refused(refusal);
         }
@@ -128,7 +128,7 @@ public final class LoadHandlers {
         return started(ErrorCode.ERR_FS_INTERNAL, "read bulk_load_info failed: " + failure.getMessage());
     }
 
-    private CompletableFuture<StartBulkLoadResponse> record(StartCheck check, LoadSource source) {
+    private CompletableFuture<StartBulkLoadResponse> record(LoadStartCheck check, LoadSource source) {
         return leader.submit((state, wallMs) -> {
             try {
                 LoadPlan plan = check.plan(state, wallMs, source, options);
@@ -142,7 +142,7 @@ public final class LoadHandlers {
     }
 
     /** A dry run: performs all checks that need no download, and commits nothing. */
-    private CompletableFuture<StartBulkLoadResponse> forecast(StartCheck check, LoadSource source) {
+    private CompletableFuture<StartBulkLoadResponse> forecast(LoadStartCheck check, LoadSource source) {
         CompletableFuture<StartBulkLoadResponse> answer = new CompletableFuture<>();
         loop.execute(() -> {
             MetaState state = leader.state();
@@ -159,11 +159,11 @@ public final class LoadHandlers {
                     .read(
                             load,
                             state.format(),
-                            pins -> loop.execute(() ->
-                                    answer.complete(SpaceCheck.findShortage(load, pins, driver.nodes())
-                                            .map(error -> started(error.code(), error.message()))
-                                            .orElseGet(() -> started(
-                                                    ErrorCode.ERR_OK, Forecast.describe(load, pins, driver.nodes()))))),
+                            pins -> loop.execute(() -> answer.complete(SpaceCheck.findShortage(
+                                            load, pins, driver.nodes())
+                                    .map(error -> started(error.code(), error.message()))
+                                    .orElseGet(() -> started(
+                                            ErrorCode.ERR_OK, DryRunReport.describe(load, pins, driver.nodes()))))),
                             error -> answer.complete(started(error.code(), error.message())));
         });
         return answer;

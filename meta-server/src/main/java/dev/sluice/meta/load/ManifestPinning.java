@@ -22,13 +22,18 @@ final class ManifestPinning {
 
     private final MetaLeader leader;
     private final EventLoop loop;
-    private final Nodes nodes;
+    private final ReplicaServerAccess nodes;
     private final ManifestReader manifests;
     private final LoadDecisions decisions;
     /** The ids of loads whose manifests are being read or committed, so that they are not read twice. */
     private final Set<Long> reading = new HashSet<>();
 
-    ManifestPinning(MetaLeader leader, EventLoop loop, Nodes nodes, ManifestReader manifests, LoadDecisions decisions) {
+    ManifestPinning(
+            MetaLeader leader,
+            EventLoop loop,
+            ReplicaServerAccess nodes,
+            ManifestReader manifests,
+            LoadDecisions decisions) {
         this.leader = leader;
         this.loop = loop;
         this.nodes = nodes;

@@ -50,7 +50,7 @@ final class SpaceCheck {
      *
      * @param pins by partition index
      */
-    static Optional<LoadError> findShortage(AppLoad load, List<ManifestPin> pins, Nodes nodes) {
+    static Optional<LoadError> findShortage(AppLoad load, List<ManifestPin> pins, ReplicaServerAccess nodes) {
         Map<HostPort, Need> needs = new TreeMap<>();
         for (int index = 0; index < Math.min(pins.size(), load.partitions().size()); index++) {
             long bytes = pins.get(index).bytes();

@@ -1,13 +1,13 @@
 package dev.sluice.meta.members;
 
+import dev.sluice.meta.journal.ForwardingJournal;
 import dev.sluice.meta.journal.Journal;
-import dev.sluice.meta.journal.JournalAround;
 import dev.sluice.meta.journal.JournalListener;
 import dev.sluice.meta.state.MetaState;
 import java.util.function.Consumer;
 
 /** A journal decorator that delays the leadership notification until it is approved, and drops it if leadership is lost meanwhile. */
-final class GuardedJournal extends JournalAround {
+final class GuardedJournal extends ForwardingJournal {
     private final Consumer<Runnable> allow;
 
     /** {@code allow} approves by running the given task: immediately or later, on any thread, or never. */

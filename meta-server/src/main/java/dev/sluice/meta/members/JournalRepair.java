@@ -79,7 +79,7 @@ public final class JournalRepair implements AutoCloseable {
         }
         ThreadEventLoop own = new ThreadEventLoop("meta-" + self.port() + "-repair");
         loop = own;
-        own.execute(new Waiting(own, found, new OtherServers(rpc), open, onFatal)::ask);
+        own.execute(new Waiting(own, found, new PeerCommandClient(rpc), open, onFatal)::ask);
     }
 
     /** Empty if nothing is left to repair. */
@@ -121,12 +121,17 @@ public final class JournalRepair implements AutoCloseable {
     private final class Waiting {
         private final ThreadEventLoop loop;
         private final Damage found;
-        private final OtherServers others;
+        private final PeerCommandClient others;
         private final Runnable open;
         private final Consumer<Throwable> onFatal;
         private long asks;
 
-        Waiting(ThreadEventLoop loop, Damage found, OtherServers others, Runnable open, Consumer<Throwable> onFatal) {
+        Waiting(
+                ThreadEventLoop loop,
+                Damage found,
+                PeerCommandClient others,
+                Runnable open,
+                Consumer<Throwable> onFatal) {
             this.loop = loop;
             this.found = found;
             this.others = others;
@@ -173,7 +178,7 @@ public final class JournalRepair implements AutoCloseable {
 
         private boolean repair(Map<HostPort, JsonNode> answers) throws IOException {
             boolean hasLeader = answers.entrySet().stream()
-                    .anyMatch(answer -> !Entry.groupWithout("", answer.getValue(), answer.getKey())
+                    .anyMatch(answer -> !GroupJoiner.groupWithout("", answer.getValue(), answer.getKey())
                             .isEmpty());
             // With only itself in server_list, a server without a journal would found a new group.
             if (hasLeader && servers.size() > 1) {

@@ -4,8 +4,8 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.time.Clock;
-import dev.sluice.meta.journal.Members;
-import dev.sluice.meta.journal.Members.Member;
+import dev.sluice.meta.journal.GroupMembership;
+import dev.sluice.meta.journal.GroupMembership.Member;
 import dev.sluice.meta.state.MetaState;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,14 +37,18 @@ public final class MemberCommands {
     static final String LEADER = "leader";
     static final String TEXT = "text";
 
-    private final Members members;
-    private final GroupChanges changes;
-    private final Entry entry;
+    private final GroupMembership members;
+    private final MembershipChanges changes;
+    private final GroupJoiner entry;
     private final JournalRepair repair;
     private final Supplier<MetaState> state;
 
     private MemberCommands(
-            Members members, GroupChanges changes, Entry entry, JournalRepair repair, Supplier<MetaState> state) {
+            GroupMembership members,
+            MembershipChanges changes,
+            GroupJoiner entry,
+            JournalRepair repair,
+            Supplier<MetaState> state) {
         this.members = members;
         this.changes = changes;
         this.entry = entry;
@@ -62,13 +66,13 @@ public final class MemberCommands {
     public static void register(
             RemoteCommands commands,
             Clock clock,
-            Members members,
+            GroupMembership members,
             BooleanSupplier leads,
             long silentMsMax,
-            Entry entry,
+            GroupJoiner entry,
             JournalRepair repair,
             Supplier<MetaState> state) {
-        GroupChanges changes = new GroupChanges(clock, members, leads, silentMsMax);
+        MembershipChanges changes = new MembershipChanges(clock, members, leads, silentMsMax);
         MemberCommands own = new MemberCommands(members, changes, entry, repair, state);
         commands.register(MEMBERS, "- who is in the meta group, and how far each is", arguments -> own.list())
                 .register(
@@ -149,8 +153,8 @@ public final class MemberCommands {
             fields.put("silent_ms", member.silentMs());
             all.add(fields);
         }
-        Map<String, Object> answer =
-                new LinkedHashMap<>(Group.of(members, state.get().clusterId()).fields());
+        Map<String, Object> answer = new LinkedHashMap<>(
+                GroupIdentity.of(members, state.get().clusterId()).fields());
         answer.put(ALL, all);
         answer.putAll(repair.findCondition()
                 .orElseGet(() -> members.hasJournal() ? JournalCondition.INTACT : JournalCondition.UNUSABLE)
@@ -158,11 +162,11 @@ public final class MemberCommands {
         return RemoteCommands.answer(answer);
     }
 
-    private static String change(List<String> arguments, Function<HostPort, GroupChanges.Answer> change) {
+    private static String change(List<String> arguments, Function<HostPort, MembershipChanges.Answer> change) {
         if (arguments.size() != 1) {
             throw new IllegalArgumentException("expected host:port, found " + arguments);
         }
-        GroupChanges.Answer answer = change.apply(HostPort.parse(arguments.get(0)));
+        MembershipChanges.Answer answer = change.apply(HostPort.parse(arguments.get(0)));
         return RemoteCommands.answer(
                 Map.of("state", answer.state().name().toLowerCase(Locale.ROOT), "text", answer.text()));
     }

@@ -2,7 +2,7 @@ package dev.sluice.meta.node;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.MetaState;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ public final class AwaitedNodes implements StateListener, ReportListener {
 
     @Override
     public void onStandingChanged(HostPort node) {
-        if (awaited.contains(node) && registry.standings().get(node) == Standing.LIVE) {
+        if (awaited.contains(node) && registry.standings().get(node) == NodeLiveness.LIVE) {
             awaited.remove(node);
             if (awaited.isEmpty()) {
                 stopWaiting();

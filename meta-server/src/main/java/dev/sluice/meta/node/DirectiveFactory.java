@@ -32,7 +32,7 @@ final class DirectiveFactory {
 
     /** Empty for an unknown partition. In particular, the node must not be told to delete it. */
     Optional<PartitionDirective> directiveFor(
-            MetaState state, Learners learners, HandOvers handOvers, Gpid gpid, HostPort node) {
+            MetaState state, Learners learners, PendingHandovers handOvers, Gpid gpid, HostPort node) {
         if (state.isExpired(gpid.appId())) {
             return Optional.of(giveUp(gpid));
         }

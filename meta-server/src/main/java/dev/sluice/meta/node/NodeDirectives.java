@@ -30,7 +30,7 @@ public final class NodeDirectives {
     private final Map<HostPort, NodeSession> sessions;
     private final BiPredicate<NodeSession, MetaState> isLive;
     private Learners learners = new Learners(0);
-    private HandOvers handOvers = new HandOvers(0);
+    private PendingHandovers handOvers = new PendingHandovers(0);
     /** 0 while this server does not lead. */
     private long term;
 
@@ -57,7 +57,7 @@ public final class NodeDirectives {
 
     void onLeading(long newTerm) {
         term = newTerm;
-        handOvers = new HandOvers(newTerm);
+        handOvers = new PendingHandovers(newTerm);
         learners = new Learners(newTerm);
     }
 
@@ -149,27 +149,27 @@ public final class NodeDirectives {
 
     void flush() {
         if (term != 0) {
-            Listings listings = new Listings(leader.state(), learners);
+            PartitionsByNode listings = new PartitionsByNode(leader.state(), learners);
             sessions.values().forEach(session -> flush(session, listings));
         }
     }
 
     /** Sends the pending directives of one node. */
     void flush(NodeSession session) {
-        flush(session, new Listings(leader.state(), learners));
+        flush(session, new PartitionsByNode(leader.state(), learners));
     }
 
-    private void flush(NodeSession session, Listings listings) {
+    private void flush(NodeSession session, PartitionsByNode listings) {
         if (isLive.test(session, listings.state())) {
             session.flush(term, new ListingOf(listings, session.address));
         }
     }
 
     private final class ListingOf implements NodeSession.Listing {
-        private final Listings listings;
+        private final PartitionsByNode listings;
         private final HostPort node;
 
-        ListingOf(Listings listings, HostPort node) {
+        ListingOf(PartitionsByNode listings, HostPort node) {
             this.listings = listings;
             this.node = node;
         }

@@ -9,13 +9,13 @@ import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
-import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.leader.Pace;
+import dev.sluice.meta.leader.ScanInterval;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the replica servers and sends them directives while this server leads.
  *
- * <p>A node that connects with an unregistered incarnation is {@link Standing#ARRIVING}: its heartbeats are acknowledged, but it gets no
+ * <p>A node that connects with an unregistered incarnation is {@link NodeLiveness#ARRIVING}: its heartbeats are acknowledged, but it gets no
  * directives until the guardian has handled the restart. It then gets the full listing of its directives, followed by incremental changes.
  * The full listing is resent periodically.
  *
@@ -60,7 +60,7 @@ public final class NodeRegistry implements StateListener {
     private final NodeOptions options;
     private final NodeDirectives directives;
     private final Map<HostPort, NodeSession> sessions = new TreeMap<>();
-    private final Standings standings;
+    private final NodeFailureDetector standings;
     private final List<ReportListener> listeners = new ArrayList<>();
     private long term;
     private long nextListingMs;
@@ -75,17 +75,17 @@ public final class NodeRegistry implements StateListener {
         this.loop = loop;
         this.leader = leader;
         this.options = options;
-        this.standings = new Standings(loop, options.graceMs(), this::onStandingChanged);
+        this.standings = new NodeFailureDetector(loop, options.graceMs(), this::onStandingChanged);
         this.directives = new NodeDirectives(
                 loop,
                 leader,
                 new DirectiveFactory(options.minReplicaCount(), loads, saves),
                 sessions,
-                (session, state) -> standings.of(session, state) == Standing.LIVE);
+                (session, state) -> standings.of(session, state) == NodeLiveness.LIVE);
     }
 
     private void onStandingChanged(HostPort node) {
-        if (standings.seen().get(node) == Standing.DEAD) {
+        if (standings.seen().get(node) == NodeLiveness.DEAD) {
             leader.clock().remove(node);
         } else {
             leader.clock().expect(node);
@@ -106,7 +106,7 @@ public final class NodeRegistry implements StateListener {
     /** True if the node is unknown or dead. Must be called on the event loop. */
     public boolean isDead(HostPort node) {
         NodeSession session = sessions.get(node);
-        return session == null || standings.of(session, leader.state()) == Standing.DEAD;
+        return session == null || standings.of(session, leader.state()) == NodeLiveness.DEAD;
     }
 
     /** A view of the nodes as of the given state. Must be called on the event loop. */
@@ -119,10 +119,10 @@ public final class NodeRegistry implements StateListener {
     }
 
     /** The status of every registered node as of the last change; empty on a follower. Thread-safe. */
-    public Map<HostPort, Standing> standings() {
-        Map<HostPort, Standing> registered = new TreeMap<>();
+    public Map<HostPort, NodeLiveness> standings() {
+        Map<HostPort, NodeLiveness> registered = new TreeMap<>();
         for (Node node : leader.state().nodes()) {
-            Standing standing = standings.seen().get(node.address());
+            NodeLiveness standing = standings.seen().get(node.address());
             if (standing != null && !node.isForgotten()) {
                 registered.put(node.address(), standing);
             }
@@ -144,7 +144,7 @@ public final class NodeRegistry implements StateListener {
     public void send(NodeStreamDown frame) {
         MetaState state = leader.state();
         sessions.values().stream()
-                .filter(session -> standings.of(session, state) == Standing.LIVE)
+                .filter(session -> standings.of(session, state) == NodeLiveness.LIVE)
                 .forEach(session -> session.send(frame));
     }
 
@@ -256,7 +256,7 @@ public final class NodeRegistry implements StateListener {
         standings.look(sessions.values(), leader.state());
         if (nowMs >= nextListingMs) {
             nextListingMs = nowMs
-                    + Pace.pauseMs(
+                    + ScanInterval.pauseMs(
                             options.repeatIntervalMs(),
                             leader.state().partitions().size());
             sessions.values().forEach(NodeSession::markListingDue);
@@ -359,7 +359,8 @@ public final class NodeRegistry implements StateListener {
                     .setWallMs(loop.wallMs())
                     .setLeaderClockConfirmed(clock.agreedMs().isPresent())
                     .setNodeClockConfirmed(clock.isConfirmed(session.address))
-                    .setReportPause(Pace.times(leader.state().partitions().size())));
+                    .setReportPause(
+                            ScanInterval.times(leader.state().partitions().size())));
             session.send(frame);
         }
     }

@@ -53,7 +53,7 @@ final class AdminFixture {
         return handlers(leader, self, new FakeCare());
     }
 
-    private static RpcHandlers handlers(MetaLeader leader, HostPort self, PartitionCare care) {
+    private static RpcHandlers handlers(MetaLeader leader, HostPort self, PartitionAdmin care) {
         List<LiveNode> nodes = new ArrayList<>();
         NODES.forEach(node -> nodes.add(new LiveNode(node, true)));
         nodes.add(new LiveNode(DEAD_NODE, false));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.AppRecord.MaxReplicaCountSet;
 import dev.sluice.meta.state.MetaState;
@@ -36,7 +36,7 @@ class CompactionRequestsTest {
     void createApp() {
         appId = meta.create("orders");
         for (HostPort node : AdminFixture.NODES) {
-            meta.care.node(node, Standing.LIVE);
+            meta.care.node(node, NodeLiveness.LIVE);
         }
     }
 
@@ -141,11 +141,11 @@ class CompactionRequestsTest {
         int otherId = meta.create("other");
         MetaState state = meta.leader.state();
 
-        assertThat(NamedApp.envsOf(state, new QueryManualCompactRequest("other").setAppId(appId)))
+        assertThat(RequestTargetApp.envsOf(state, new QueryManualCompactRequest("other").setAppId(appId)))
                 .containsKey(LIMIT);
-        assertThat(NamedApp.envsOf(state, new QueryManualCompactRequest("orders").setAppId(otherId)))
+        assertThat(RequestTargetApp.envsOf(state, new QueryManualCompactRequest("orders").setAppId(otherId)))
                 .isEmpty();
-        assertThat(NamedApp.envsOf(state, new QueryBulkLoadRequest("orders").setAppId(otherId)))
+        assertThat(RequestTargetApp.envsOf(state, new QueryBulkLoadRequest("orders").setAppId(otherId)))
                 .isEmpty();
     }
 

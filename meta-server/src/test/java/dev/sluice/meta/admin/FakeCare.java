@@ -5,9 +5,9 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Move;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
-import dev.sluice.meta.guardian.Standing;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Node status set by the test, and moves that are never executed. */
-final class FakeCare implements PartitionCare {
+final class FakeCare implements PartitionAdmin {
     final Map<Gpid, Move> moves = new TreeMap<>();
     /** Partitions whose primary does not serve yet. */
     final Set<Gpid> coming = new TreeSet<>();
@@ -30,7 +30,7 @@ final class FakeCare implements PartitionCare {
     boolean awaitsNodes;
     private final TreeMap<HostPort, NodeView> nodes = new TreeMap<>();
 
-    FakeCare node(HostPort node, Standing standing) {
+    FakeCare node(HostPort node, NodeLiveness standing) {
         nodes.put(node, new NodeView(standing, 1, new HashMap<>()));
         return this;
     }
@@ -111,7 +111,7 @@ final class FakeCare implements PartitionCare {
     public Set<HostPort> deadNodes() {
         Set<HostPort> dead = new TreeSet<>();
         nodes.forEach((node, view) -> {
-            if (view.standing() == Standing.DEAD) {
+            if (view.standing() == NodeLiveness.DEAD) {
                 dead.add(node);
             }
         });

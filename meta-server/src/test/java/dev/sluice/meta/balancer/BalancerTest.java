@@ -8,7 +8,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.ModelCluster;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.Move.Kind;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Partition;
 import java.util.ArrayList;
@@ -50,10 +50,10 @@ class BalancerTest {
     void afterANodeWasGoneAndIsBackItGetsItsShareAgain(@ForAll Random random) {
         ModelCluster cluster = placed(4, 2, random);
         balance(cluster, 3, 200);
-        cluster.stand(n(2), Standing.DEAD);
+        cluster.stand(n(2), NodeLiveness.DEAD);
         cluster.settle(100);
         balance(cluster, 3, 200);
-        cluster.stand(n(2), Standing.LIVE);
+        cluster.stand(n(2), NodeLiveness.LIVE);
         cluster.settle(100);
         balance(cluster, 3, 200);
         assertEven(cluster, 4);
@@ -71,12 +71,14 @@ class BalancerTest {
                 boolean alone = cluster.live().size() <= 3;
                 cluster.stand(
                         victim,
-                        cluster.standing(victim) == Standing.LIVE && !alone ? Standing.DEAD : Standing.ARRIVING);
+                        cluster.standing(victim) == NodeLiveness.LIVE && !alone
+                                ? NodeLiveness.DEAD
+                                : NodeLiveness.ARRIVING);
             }
         }
         for (int i = 1; i <= 5; i++) {
-            if (cluster.standing(n(i)) == Standing.DEAD) {
-                cluster.stand(n(i), Standing.ARRIVING);
+            if (cluster.standing(n(i)) == NodeLiveness.DEAD) {
+                cluster.stand(n(i), NodeLiveness.ARRIVING);
             }
         }
         cluster.settle(200);
@@ -98,7 +100,7 @@ class BalancerTest {
         return balancer.plan(
                 cluster.state(),
                 cluster.view(),
-                new Situation(cluster.moves(), gpid -> false, movesMax, false, inTurn));
+                new BalanceConstraints(cluster.moves(), gpid -> false, movesMax, false, inTurn));
     }
 
     private int begin(ModelCluster cluster, int movesMax) {

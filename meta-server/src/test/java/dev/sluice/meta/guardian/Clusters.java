@@ -46,14 +46,14 @@ final class Clusters {
                         Arrays.stream(secondaries).mapToObj(Clusters::n).toList())))));
     }
 
-    Clusters node(int number, Standing standing) {
+    Clusters node(int number, NodeLiveness standing) {
         nodes.put(n(number), new NodeView(standing, 1, new HashMap<>()));
         return this;
     }
 
     Clusters live(int... numbers) {
         for (int number : numbers) {
-            node(number, Standing.LIVE);
+            node(number, NodeLiveness.LIVE);
         }
         return this;
     }

@@ -22,12 +22,12 @@ class GuardianModelTest {
 
     /** One combination. Node 1 is the primary, and node 4 is not a member. */
     private record Case(
-            List<Standing> standings,
+            List<NodeLiveness> standings,
             List<Integer> secondaries,
             int failed,
             int wiped,
             boolean fourLearns,
-            Standing silentOnesEndAs) {
+            NodeLiveness silentOnesEndAs) {
         ModelCluster start() {
             ModelCluster cluster = new ModelCluster(NODES);
             cluster.createApp(1, REPLICAS);
@@ -60,7 +60,7 @@ class GuardianModelTest {
                 cluster.turn();
             }
             for (int i = 1; i <= NODES; i++) {
-                if (cluster.standing(n(i)) == Standing.SILENT) {
+                if (cluster.standing(n(i)) == NodeLiveness.SILENT) {
                     cluster.stand(n(i), combination.silentOnesEndAs());
                 }
             }
@@ -80,7 +80,7 @@ class GuardianModelTest {
         Configuration end = cluster.configuration(P);
         HostPort primary = end.members().get(0);
         String what = combination + " ended as " + cluster + ", waiting " + cluster.waiting();
-        boolean served = cluster.standing(primary) == Standing.LIVE
+        boolean served = cluster.standing(primary) == NodeLiveness.LIVE
                 && cluster.view()
                         .findReplica(primary, P)
                         .filter(replica -> replica.role() == ReplicaView.Role.PRIMARY)
@@ -89,14 +89,14 @@ class GuardianModelTest {
             assertThat(end.members())
                     .as(what)
                     .hasSize(Math.min(REPLICAS, cluster.live().size()))
-                    .allMatch(node -> cluster.standing(node) == Standing.LIVE);
+                    .allMatch(node -> cluster.standing(node) == NodeLiveness.LIVE);
             return true;
         }
         // No member was able to serve.
         assertThat(cluster.waiting()).as(what).containsKey(P);
         assertThat(end.members())
                 .as(what)
-                .allMatch(node -> cluster.standing(node) == Standing.DEAD
+                .allMatch(node -> cluster.standing(node) == NodeLiveness.DEAD
                         || cluster.view()
                                 .findReplica(node, P)
                                 .filter(ReplicaView::isFailed)
@@ -106,20 +106,21 @@ class GuardianModelTest {
 
     private static List<Case> cases() {
         List<Case> cases = new ArrayList<>();
-        Standing[] all = Standing.values();
+        NodeLiveness[] all = NodeLiveness.values();
         for (int code = 0; code < all.length * all.length * all.length * all.length; code++) {
-            List<Standing> standings = new ArrayList<>();
+            List<NodeLiveness> standings = new ArrayList<>();
             for (int rest = code, i = 0; i < NODES; i++, rest /= all.length) {
                 standings.add(all[rest % all.length]);
             }
             for (List<Integer> secondaries : List.of(List.of(2, 3), List.of(2), List.<Integer>of())) {
                 for (int failed = 0; failed <= 2; failed++) {
                     for (int wiped : failed == 0 ? new int[] {0, 1, 2} : new int[] {0}) {
-                        boolean fourIsThere = standings.get(3) == Standing.LIVE || standings.get(3) == Standing.SILENT;
+                        boolean fourIsThere =
+                                standings.get(3) == NodeLiveness.LIVE || standings.get(3) == NodeLiveness.SILENT;
                         for (boolean learns : fourIsThere ? new boolean[] {false, true} : new boolean[] {false}) {
-                            cases.add(new Case(standings, secondaries, failed, wiped, learns, Standing.LIVE));
-                            if (standings.contains(Standing.SILENT)) {
-                                cases.add(new Case(standings, secondaries, failed, wiped, learns, Standing.DEAD));
+                            cases.add(new Case(standings, secondaries, failed, wiped, learns, NodeLiveness.LIVE));
+                            if (standings.contains(NodeLiveness.SILENT)) {
+                                cases.add(new Case(standings, secondaries, failed, wiped, learns, NodeLiveness.DEAD));
                             }
                         }
                     }

@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GuardianTest {
     private static final long DELAY_MS = 10_000;
 
-    private final Guardian guardian = new Guardian(DELAY_MS, Admission.ANY);
+    private final Guardian guardian = new Guardian(DELAY_MS, LearnerAdmission.ANY);
 
     @Test
     void aNewAppIsSpreadEvenlyWithAllMembersAtOnce() {
         MetaState state = app(6, 3);
         List<Gpid> all = state.partitions().stream().map(Partition::gpid).toList();
-        Plan plan =
-                guardian.plan(state, all, new Clusters().live(1, 2, 3, 4, 5, 6).view(), Wishes.NONE);
+        GuardianPlan plan =
+                guardian.plan(state, all, new Clusters().live(1, 2, 3, 4, 5, 6).view(), PendingChanges.NONE);
         assertThat(plan.configurations())
                 .hasSize(6)
                 .allMatch(next -> next.ballot().number() == 1);
@@ -56,7 +56,7 @@ class GuardianTest {
 
     @Test
     void anAppWithoutNodesWaitsAndSaysSo() {
-        Plan plan = plan(app(1, 3), new Clusters());
+        GuardianPlan plan = plan(app(1, 3), new Clusters());
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.waiting()).containsEntry(P, "no node is alive");
     }
@@ -89,13 +89,13 @@ class GuardianTest {
             cluster.node(
                     i + 1,
                     switch (standings.charAt(i)) {
-                        case 'L' -> Standing.LIVE;
-                        case 'S' -> Standing.SILENT;
-                        case 'A' -> Standing.ARRIVING;
-                        default -> Standing.DEAD;
+                        case 'L' -> NodeLiveness.LIVE;
+                        case 'S' -> NodeLiveness.SILENT;
+                        case 'A' -> NodeLiveness.ARRIVING;
+                        default -> NodeLiveness.DEAD;
                     });
         }
-        Plan plan = plan(configured(1, 1, 2, 3), cluster);
+        GuardianPlan plan = plan(configured(1, 1, 2, 3), cluster);
         String result = plan.configurations().isEmpty()
                 ? "same"
                 : String.join(
@@ -113,7 +113,7 @@ class GuardianTest {
         assertThat(only(
                                 state,
                                 new Clusters()
-                                        .node(1, Standing.DEAD)
+                                        .node(1, NodeLiveness.DEAD)
                                         .live(2, 3)
                                         .replica(2, Role.SECONDARY, 1, 7)
                                         .replica(3, Role.SECONDARY, 1, 9))
@@ -122,7 +122,7 @@ class GuardianTest {
         assertThat(only(
                                 state,
                                 new Clusters()
-                                        .node(1, Standing.DEAD)
+                                        .node(1, NodeLiveness.DEAD)
                                         .live(2, 3)
                                         .replica(2, Role.SECONDARY, 1, 7)
                                         .replica(3, Role.SECONDARY, 0, 9))
@@ -133,7 +133,8 @@ class GuardianTest {
     @Test
     void aNodeThatIsNoMemberNeverBecomesPrimaryHoweverMuchItHas() {
         MetaState state = configure(configured(1, 1, 2, 3), 2, 1);
-        Plan plan = plan(state, new Clusters().node(1, Standing.DEAD).live(2, 3).replica(2, Role.INACTIVE, 1, 99));
+        GuardianPlan plan =
+                plan(state, new Clusters().node(1, NodeLiveness.DEAD).live(2, 3).replica(2, Role.INACTIVE, 1, 99));
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.waiting().get(P)).startsWith("no member is alive");
     }
@@ -143,7 +144,7 @@ class GuardianTest {
         Clusters failed = new Clusters().live(1, 2, 3).replica(1, Role.ERROR, 1, 5);
         assertThat(only(configured(1, 1, 2, 3), failed).members()).containsExactly(n(2), n(3));
 
-        Plan last = plan(configured(1, 1), failed);
+        GuardianPlan last = plan(configured(1, 1), failed);
         assertThat(last.configurations()).isEmpty();
         assertThat(last.waiting().get(P)).contains("the last with the data");
     }
@@ -162,19 +163,20 @@ class GuardianTest {
     @Test
     void whatAPrimaryOfAnOldBallotSaysDoesNotCount() {
         MetaState state = configure(configured(1, 1, 2), 2, 1, 2, 3);
-        Plan plan = plan(state, new Clusters().live(1, 2, 3).primary(1, 1, Set.of(), Set.of(n(2), n(3))));
+        GuardianPlan plan = plan(state, new Clusters().live(1, 2, 3).primary(1, 1, Set.of(), Set.of(n(2), n(3))));
         assertThat(plan.configurations()).isEmpty();
     }
 
     @Test
     void aFreeNodeLearnsAndJoinsOnceThePrimarySaysThatItCaughtUp() {
         MetaState state = configured(1, 1, 2);
-        Plan learning = plan(state, new Clusters().live(1, 2, 3));
+        GuardianPlan learning = plan(state, new Clusters().live(1, 2, 3));
         assertThat(learning.configurations()).isEmpty();
         assertThat(learning.learners()).containsEntry(P, List.of(n(3)));
 
         Clusters caughtUp = new Clusters().live(1, 2, 3).primary(1, 1, Set.of(n(3)), Set.of());
-        Configuration joined = guardian.plan(state, List.of(P), caughtUp.view(), Wishes.learning(learning.learners()))
+        Configuration joined = guardian.plan(
+                        state, List.of(P), caughtUp.view(), PendingChanges.learning(learning.learners()))
                 .configurations()
                 .get(0);
         assertThat(joined).isEqualTo(new Configuration(P, new Ballot(2), n(1), List.of(n(2), n(3))));
@@ -183,35 +185,35 @@ class GuardianTest {
     @Test
     void aLearnerThatIsNotAdmittedDoesNotJoin() {
         Guardian strict = new Guardian(DELAY_MS, (state, gpid, learner, view) -> false);
-        Plan plan = strict.plan(
+        GuardianPlan plan = strict.plan(
                 configured(1, 1, 2),
                 List.of(P),
                 new Clusters()
                         .live(1, 2, 3)
                         .primary(1, 1, Set.of(n(3)), Set.of())
                         .view(),
-                Wishes.learning(Map.of(P, List.of(n(3)))));
+                PendingChanges.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }
 
     @Test
     void aLearnerThatDiesIsReplaced() {
-        Plan plan = guardian.plan(
+        GuardianPlan plan = guardian.plan(
                 configured(1, 1, 2),
                 List.of(P),
-                new Clusters().live(1, 2, 4).node(3, Standing.DEAD).view(),
-                Wishes.learning(Map.of(P, List.of(n(3)))));
+                new Clusters().live(1, 2, 4).node(3, NodeLiveness.DEAD).view(),
+                PendingChanges.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.learners()).containsEntry(P, List.of(n(4)));
     }
 
     @Test
     void aLearnerIsKeptWhileAMemberLeaves() {
-        Plan plan = guardian.plan(
+        GuardianPlan plan = guardian.plan(
                 configured(1, 1, 2),
                 List.of(P),
-                new Clusters().live(1, 3).node(2, Standing.DEAD).view(),
-                Wishes.learning(Map.of(P, List.of(n(3)))));
+                new Clusters().live(1, 3).node(2, NodeLiveness.DEAD).view(),
+                PendingChanges.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.configurations().get(0).members()).containsExactly(n(1));
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }
@@ -219,13 +221,13 @@ class GuardianTest {
     @Test
     void aNodeThatLeftLatelyGetsTimeToComeBackBeforeAnotherTakesItsPlace() {
         MetaState state = configure(configured(1, 1, 2, 3), NOW_MS - 1, 1, 2);
-        Plan early = plan(state, new Clusters().live(1, 2, 4).node(3, Standing.DEAD));
+        GuardianPlan early = plan(state, new Clusters().live(1, 2, 4).node(3, NodeLiveness.DEAD));
         assertThat(early.learners()).isEmpty();
         assertThat(early.againAtMs()).hasValue(NOW_MS - 1 + DELAY_MS);
         assertThat(early.keptUntilMs()).isEqualTo(Map.of(P, Map.of(n(3), NOW_MS - 1 + DELAY_MS)));
 
         MetaState longAgo = configure(configured(1, 1, 2, 3), NOW_MS - DELAY_MS, 1, 2);
-        Plan late = plan(longAgo, new Clusters().live(1, 2, 4).node(3, Standing.DEAD));
+        GuardianPlan late = plan(longAgo, new Clusters().live(1, 2, 4).node(3, NodeLiveness.DEAD));
         assertThat(late.learners()).containsEntry(P, List.of(n(4)));
         assertThat(late.keptUntilMs()).isEmpty();
     }
@@ -235,7 +237,7 @@ class GuardianTest {
         MetaState replaced = configure(configure(configured(1, 1, 2, 4), NOW_MS - 3, 1, 2), NOW_MS - 2, 1, 2, 3);
         MetaState emptied = configure(replaced, NOW_MS - 1, 1, 2);
         // n3 is back with an empty disk; n4 was removed earlier.
-        Plan plan = plan(emptied, new Clusters().live(1, 2, 3).node(4, Standing.DEAD));
+        GuardianPlan plan = plan(emptied, new Clusters().live(1, 2, 3).node(4, NodeLiveness.DEAD));
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }
 
@@ -256,17 +258,18 @@ class GuardianTest {
     @Test
     void aDroppedAppIsLeftAlone() {
         MetaState state = configured(1, 1, 2, 3).replay(List.of(new AppDropped(1, 5, 10)));
-        Plan plan = plan(state, new Clusters().node(1, Standing.DEAD).live(2, 3));
+        GuardianPlan plan =
+                plan(state, new Clusters().node(1, NodeLiveness.DEAD).live(2, 3));
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.learners()).isEmpty();
     }
 
-    private Plan plan(MetaState state, Clusters cluster) {
-        return guardian.plan(state, List.of(P), cluster.view(), Wishes.NONE);
+    private GuardianPlan plan(MetaState state, Clusters cluster) {
+        return guardian.plan(state, List.of(P), cluster.view(), PendingChanges.NONE);
     }
 
     private Configuration only(MetaState state, Clusters cluster) {
-        Plan plan = plan(state, cluster);
+        GuardianPlan plan = plan(state, cluster);
         assertThat(plan.configurations()).hasSize(1);
         return plan.configurations().get(0);
     }
@@ -279,7 +282,8 @@ class GuardianTest {
                 .replica(2, ReplicaView.Role.ERROR, 1, 0)
                 .wantsNewBallot(1, 1);
 
-        Plan plan = new Guardian(0, Admission.ANY).plan(state, List.of(P), cluster.view(), Wishes.NONE);
+        GuardianPlan plan =
+                new Guardian(0, LearnerAdmission.ANY).plan(state, List.of(P), cluster.view(), PendingChanges.NONE);
 
         assertThat(plan.configurations())
                 .containsExactly(state.requirePartition(P).configuration().next(n(1), List.of(n(2))));

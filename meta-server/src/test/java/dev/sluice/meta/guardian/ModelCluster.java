@@ -33,7 +33,7 @@ public final class ModelCluster {
     /** This many turns without a record outlast every delay. */
     private static final int QUIET_TURNS = 12;
 
-    private final Guardian guardian = new Guardian(REPLACE_DELAY_MS, Admission.ANY);
+    private final Guardian guardian = new Guardian(REPLACE_DELAY_MS, LearnerAdmission.ANY);
     private final Map<HostPort, Node> nodes = new TreeMap<>();
     private final Map<Gpid, Move> moves = new TreeMap<>();
     private final Map<Gpid, String> ended = new LinkedHashMap<>();
@@ -46,7 +46,7 @@ public final class ModelCluster {
 
     /** One node and the contents of its disk. */
     private static final class Node {
-        private Standing standing = Standing.LIVE;
+        private NodeLiveness standing = NodeLiveness.LIVE;
         private final Map<Gpid, Long> prepared = new HashMap<>();
         private final Set<Gpid> failed = new HashSet<>();
         private final Map<Gpid, Long> handedOver = new HashMap<>();
@@ -101,17 +101,17 @@ public final class ModelCluster {
         members.forEach(node -> at(node).prepared.put(gpid, 5L));
     }
 
-    public void stand(HostPort node, Standing standing) {
+    public void stand(HostPort node, NodeLiveness standing) {
         at(node).standing = standing;
     }
 
-    public Standing standing(HostPort node) {
+    public NodeLiveness standing(HostPort node) {
         return at(node).standing;
     }
 
     public List<HostPort> live() {
         return nodes.keySet().stream()
-                .filter(node -> standing(node) == Standing.LIVE)
+                .filter(node -> standing(node) == NodeLiveness.LIVE)
                 .toList();
     }
 
@@ -135,17 +135,20 @@ public final class ModelCluster {
     /** Runs one turn and returns the number of records that it produced. */
     public int turn() {
         wallMs += TURN_MS;
-        List<MetaRecord> settled = Arrivals.settle(state, view(), 2);
+        List<MetaRecord> settled = NodeRestartPlanner.settle(state, view(), 2);
         apply(settled);
         nodes.forEach((address, node) -> {
             boolean registered = state.findNode(address).isPresent();
-            if (node.standing == Standing.ARRIVING && registered && isSettled(settled, address)) {
-                node.standing = Standing.LIVE;
+            if (node.standing == NodeLiveness.ARRIVING && registered && isSettled(settled, address)) {
+                node.standing = NodeLiveness.LIVE;
             }
         });
         List<Gpid> all = state.partitions().stream().map(Partition::gpid).toList();
-        Plan plan = guardian.plan(
-                state, all, view(), new Wishes(Wishes.learning(learners).learners(), moves, asked));
+        GuardianPlan plan = guardian.plan(
+                state,
+                all,
+                view(),
+                new PendingChanges(PendingChanges.learning(learners).learners(), moves, asked));
         if (!plan.configurations().isEmpty()) {
             apply(List.of(new PartitionsConfigured(wallMs, plan.configurations())));
         }
@@ -180,11 +183,11 @@ public final class ModelCluster {
             for (HostPort member : partition.configuration().members()) {
                 Node node = at(member);
                 node.handedOver.remove(gpid);
-                if (node.standing == Standing.LIVE) {
+                if (node.standing == NodeLiveness.LIVE) {
                     node.prepared.putIfAbsent(gpid, 0L);
                 }
             }
-            if (primary == null || standing(primary) != Standing.LIVE) {
+            if (primary == null || standing(primary) != NodeLiveness.LIVE) {
                 continue;
             }
             Long sequence = asked.get(gpid);
@@ -193,7 +196,7 @@ public final class ModelCluster {
             }
             for (HostPort learner : learners.getOrDefault(gpid, List.of())) {
                 Node node = at(learner);
-                if (node.standing == Standing.LIVE && !at(primary).failed.contains(gpid)) {
+                if (node.standing == NodeLiveness.LIVE && !at(primary).failed.contains(gpid)) {
                     node.failed.remove(gpid);
                     node.prepared.put(gpid, at(primary).prepared.getOrDefault(gpid, 0L));
                 }
@@ -228,9 +231,9 @@ public final class ModelCluster {
         assertThat(before.members()).as("members before %s", after).contains(next);
         assertThat(standing(next))
                 .as("the new primary of %s", after)
-                .isIn(Standing.LIVE, Standing.ARRIVING, Standing.DEAD);
+                .isIn(NodeLiveness.LIVE, NodeLiveness.ARRIVING, NodeLiveness.DEAD);
         Node given = at(old);
-        boolean gone = given.standing == Standing.DEAD || given.standing == Standing.ARRIVING;
+        boolean gone = given.standing == NodeLiveness.DEAD || given.standing == NodeLiveness.ARRIVING;
         boolean confirmed = asked.containsKey(before.gpid())
                 && asked.get(before.gpid()).equals(given.handedOver.get(before.gpid()));
         assertThat(gone || given.failed.contains(before.gpid()) || confirmed)
@@ -256,7 +259,7 @@ public final class ModelCluster {
         Set<HostPort> unreachable = new TreeSet<>();
         if (role == ReplicaView.Role.PRIMARY && partition != null) {
             learners.getOrDefault(gpid, List.of()).stream()
-                    .filter(learner -> standing(learner) == Standing.LIVE)
+                    .filter(learner -> standing(learner) == NodeLiveness.LIVE)
                     .forEach(learner -> caughtUp.put(learner, 0L));
         }
         return new ReplicaView(
@@ -274,7 +277,7 @@ public final class ModelCluster {
     }
 
     private ReplicaView.Role role(HostPort address, Node node, Gpid gpid, @Nullable Configuration configuration) {
-        if (node.standing == Standing.ARRIVING || configuration == null) {
+        if (node.standing == NodeLiveness.ARRIVING || configuration == null) {
             return ReplicaView.Role.INACTIVE;
         }
         if (node.failed.contains(gpid)) {

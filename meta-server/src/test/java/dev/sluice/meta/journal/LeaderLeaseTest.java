@@ -2,7 +2,7 @@ package dev.sluice.meta.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.meta.journal.Members.Majority;
+import dev.sluice.meta.journal.GroupMembership.Majority;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -54,10 +54,10 @@ class LeaderLeaseTest {
     @Test
     void aMemberCountsItselfWhereItIsIn() {
         List<RaftPeer> part = List.of(peer("m0"), peer("m1"), peer("m2"), peer("m3"));
-        assertThat(Members.majority(part, "m0")).isEqualTo(new Majority(Set.of("m1", "m2", "m3"), 2));
-        assertThat(Members.majority(part, "m9")).isEqualTo(new Majority(Set.of("m0", "m1", "m2", "m3"), 3));
-        assertThat(Members.majority(part.subList(0, 3), "m0").needed()).isEqualTo(1);
-        assertThat(Members.majority(part.subList(0, 1), "m0").needed()).isZero();
+        assertThat(GroupMembership.majority(part, "m0")).isEqualTo(new Majority(Set.of("m1", "m2", "m3"), 2));
+        assertThat(GroupMembership.majority(part, "m9")).isEqualTo(new Majority(Set.of("m0", "m1", "m2", "m3"), 3));
+        assertThat(GroupMembership.majority(part.subList(0, 3), "m0").needed()).isEqualTo(1);
+        assertThat(GroupMembership.majority(part.subList(0, 1), "m0").needed()).isZero();
     }
 
     private static RaftPeer peer(String id) {

@@ -181,7 +181,7 @@ abstract class LeaderOfLoads {
         }
     }
 
-    final class FakeNodes implements Nodes {
+    final class FakeNodes implements ReplicaServerAccess {
         @Override
         public long newestEpoch() {
             return 0;

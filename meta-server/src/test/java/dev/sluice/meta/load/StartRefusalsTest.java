@@ -14,7 +14,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.meta.load.StartCheck.Refusal;
+import dev.sluice.meta.load.LoadStartCheck.Refusal;
 import dev.sluice.meta.state.AppRecord;
 import dev.sluice.meta.state.CheckpointRecord;
 import dev.sluice.meta.state.CheckpointRun;
@@ -42,7 +42,9 @@ class StartRefusalsTest {
     @Test
     void anAppThatIsNotThere() {
         assertRefused(
-                ErrorCode.ERR_APP_NOT_EXIST, "app not existed is ", () -> StartCheck.of(MetaState.EMPTY, request("c")));
+                ErrorCode.ERR_APP_NOT_EXIST,
+                "app not existed is ",
+                () -> LoadStartCheck.of(MetaState.EMPTY, request("c")));
     }
 
     @Test
@@ -50,7 +52,7 @@ class StartRefusalsTest {
         assertRefused(
                 ErrorCode.ERR_INCONSISTENT_STATE,
                 "app orders keeps values of version 0, file sets have version 1",
-                () -> StartCheck.of(withOrders(Map.of("value_version", "0")), request("c")));
+                () -> LoadStartCheck.of(withOrders(Map.of("value_version", "0")), request("c")));
     }
 
     @Test
@@ -58,7 +60,7 @@ class StartRefusalsTest {
         assertRefused(
                 ErrorCode.ERR_INVALID_PARAMETERS,
                 "mode 7 is not known here, expected 0 (merge), 1 (behind) or 2 (replace)",
-                () -> StartCheck.of(withOrders(Map.of()), request("c").setMode(7)));
+                () -> LoadStartCheck.of(withOrders(Map.of()), request("c").setMode(7)));
     }
 
     @Test
@@ -68,7 +70,7 @@ class StartRefusalsTest {
             assertRefused(
                     ErrorCode.ERR_FILE_OPERATION_FAILED,
                     "file_provider error: '" + root + "/../orders': cluster name '..' begins with a dot",
-                    () -> StartCheck.of(state, request("..")).findSource(stores));
+                    () -> LoadStartCheck.of(state, request("..")).findSource(stores));
         }
     }
 
@@ -81,7 +83,7 @@ class StartRefusalsTest {
                                 CheckpointRun.begun(1, 7, "local", "r", "r/7/orders", "orders", 7)),
                         new CheckpointRecord.SaveEnded(1, 7, 8, "", 0, 0)));
         MetaState givenUp = saved.replay(List.of(new CheckpointRecord.SavesGivenUp(1, List.of(7L))));
-        StartCheck check = StartCheck.of(saved, request("7"));
+        LoadStartCheck check = LoadStartCheck.of(saved, request("7"));
         LoadOptions options = new LoadOptions("full", 2, 3, () -> 4);
         LoadSource source = new LoadSource("local", "r", "7", "orders");
 
@@ -96,7 +98,7 @@ class StartRefusalsTest {
     @Test
     void aLoadIsPlannedForTheAppAsItIsWhenItIsRecorded() throws Exception {
         MetaState state = withOrders(Map.of());
-        StartCheck check = StartCheck.of(state, request("c"));
+        LoadStartCheck check = LoadStartCheck.of(state, request("c"));
         LoadOptions options = new LoadOptions("full", 2, 3, () -> 4);
         LoadSource source = new LoadSource("local", "r", "c", "orders");
         assertThat(check.plan(state, 1, source, options).minReplicaCount()).isEqualTo(2);
@@ -110,7 +112,8 @@ class StartRefusalsTest {
         PartitionLoad partition = PartitionLoad.of(new Ballot(1), N1, List.of(N1, N2));
         ManifestPin pin = new ManifestPin("digest", 3, 500_000_000, true);
         AppLoad load = AppLoad.start(plan, List.of(partition, partition));
-        assertThat(Forecast.describe(load, List.of(pin, pin), new OneLive())).isEqualTo("""
+        assertThat(DryRunReport.describe(load, List.of(pin, pin), new OneLive()))
+                .isEqualTo("""
                         the load can start: 6 files, 1000000000 bytes in 2 partitions; each node would fetch:
                           10.0.0.1:34801: 1000000000 bytes for 2 replicas, 7 bytes are free; 10.0 s at 100 MB/s
                           10.0.0.2:34801: 1000000000 bytes for 2 replicas, what is free is not known; 10.0 s at 100 MB/s
@@ -139,7 +142,7 @@ class StartRefusalsTest {
     }
 
     /** The second node is dead and never reported its free space. */
-    private static final class OneLive implements Nodes {
+    private static final class OneLive implements ReplicaServerAccess {
         @Override
         public long newestEpoch() {
             return 0;

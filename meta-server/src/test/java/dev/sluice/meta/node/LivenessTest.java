@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.wire.internal.NodeStreamUp;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import java.util.List;
@@ -31,7 +31,7 @@ class LivenessTest extends StreamFixture {
         FakeNode primary = primary(nodes);
         primary.up.onClosed("reset");
         time.runDue();
-        assertThat(registry.standings()).containsEntry(primary.address, Standing.SILENT);
+        assertThat(registry.standings()).containsEntry(primary.address, NodeLiveness.SILENT);
         runFor(GRACE_MS - 200, without(nodes, primary));
         assertThat(partition().primary()).isEqualTo(primary.address);
         runFor(500, without(nodes, primary));
@@ -127,7 +127,7 @@ class LivenessTest extends StreamFixture {
         runFor(GRACE_MS + 500, without(nodes, primary));
         time.pause(GRACE_MS * 10);
         time.runDue();
-        assertThat(registry.standings()).containsEntry(primary.address, Standing.DEAD);
+        assertThat(registry.standings()).containsEntry(primary.address, NodeLiveness.DEAD);
     }
 
     @Test

@@ -8,7 +8,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.meta.guardian.Standing;
+import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.state.AppRecord.AppDropped;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.wire.internal.LearnerState;
@@ -29,7 +29,7 @@ class NodeStreamsTest extends StreamFixture {
         assertThat(node.clusterId).isEqualTo("c-1");
         assertThat(node.complete).isTrue();
         assertThat(leader.state().findNode(node.address)).isPresent();
-        assertThat(registry.standings()).containsEntry(node.address, Standing.LIVE);
+        assertThat(registry.standings()).containsEntry(node.address, NodeLiveness.LIVE);
     }
 
     @Test

@@ -6,8 +6,8 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.Decision;
-import dev.sluice.meta.recovery.Rebuilding.Result;
-import dev.sluice.meta.recovery.Survey;
+import dev.sluice.meta.recovery.MetaStateRebuilder.Result;
+import dev.sluice.meta.recovery.NodeDiskCollector;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.ReplicaOnDisk;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** An empty meta group in recovery mode, with nodes that hold the replicas of a lost group. */
 class RecoveryTest extends StreamFixture {
-    private final Survey survey = new Survey(time, FunctionLevel.STEADY);
+    private final NodeDiskCollector survey = new NodeDiskCollector(time, FunctionLevel.STEADY);
 
     @Override
     @BeforeEach

@@ -9,8 +9,8 @@ import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.testing.VirtualTime;
-import dev.sluice.meta.guardian.Admission;
 import dev.sluice.meta.guardian.Guardian;
+import dev.sluice.meta.guardian.LearnerAdmission;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
@@ -52,14 +52,14 @@ abstract class StreamFixture {
     int livePercentMin;
     long replaceDelayMs = 10_000;
     int plans;
-    final Freeze freeze = new Freeze(registry::standings, () -> livePercentMin);
-    final Keeper keeper = new Keeper(
+    final MassFailureFreeze freeze = new MassFailureFreeze(registry::standings, () -> livePercentMin);
+    final GuardianDriver keeper = new GuardianDriver(
             time,
             leader,
             registry,
             () -> {
                 plans++;
-                return new Guardian(replaceDelayMs, Admission.ANY);
+                return new Guardian(replaceDelayMs, LearnerAdmission.ANY);
             },
             freeze,
             () -> BalanceOptions.DEFAULT);

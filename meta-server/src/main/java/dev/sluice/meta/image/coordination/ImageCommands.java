@@ -21,9 +21,9 @@ public final class ImageCommands {
 
     private final MetaLeader leader;
     private final ImageDriver driver;
-    private final RestartForecast forecast;
+    private final RestartEstimate forecast;
 
-    public ImageCommands(MetaLeader leader, ImageDriver driver, RestartForecast forecast) {
+    public ImageCommands(MetaLeader leader, ImageDriver driver, RestartEstimate forecast) {
         this.leader = leader;
         this.driver = driver;
         this.forecast = forecast;
@@ -58,7 +58,7 @@ public final class ImageCommands {
             return RemoteCommands.error("ERR: this server does not lead");
         }
         MetaImages known = leader.state().checkpoints();
-        Map<HostPort, MemberStanding> standings = await(driver.standings());
+        Map<HostPort, MemberImageStatus> standings = await(driver.standings());
         Map<String, Object> answer = new LinkedHashMap<>();
         answer.put("error", "ok");
         known.findImage().ifPresent(image -> answer.put("image", describe(image)));
@@ -98,7 +98,7 @@ public final class ImageCommands {
         return fields;
     }
 
-    private static Map<String, Object> describe(MemberStanding standing) {
+    private static Map<String, Object> describe(MemberImageStatus standing) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("applied_index", standing.appliedIndex());
         fields.put("free_heap_bytes", standing.freeHeapBytes());

@@ -46,10 +46,10 @@ public final class ImageController {
      * @param members the members that responded, including the leader
      */
     static Optional<HostPort> choose(
-            Map<HostPort, MemberStanding> members, HostPort leader, MetaImages known, long nowMs) {
-        MemberStanding own = members.get(leader);
+            Map<HostPort, MemberImageStatus> members, HostPort leader, MetaImages known, long nowMs) {
+        MemberImageStatus own = members.get(leader);
         long needed = own == null ? 0 : own.appliedIndex() - LAG_MAX;
-        Comparator<Map.Entry<HostPort, MemberStanding>> leaderLast =
+        Comparator<Map.Entry<HostPort, MemberImageStatus>> leaderLast =
                 Comparator.comparing(member -> !member.getKey().equals(leader));
         Optional<HostPort> fresh = members.entrySet().stream()
                 .filter(member -> member.getValue().failure().isEmpty())
@@ -97,7 +97,7 @@ public final class ImageController {
      * @param answer null if there was no reply
      * @param silentMs the time since the member last replied
      */
-    static Ruling judge(@Nullable Began began, @Nullable MemberStanding answer, long silentMs) {
+    static Ruling judge(@Nullable Began began, @Nullable MemberImageStatus answer, long silentMs) {
         if (began == null) {
             return new Ruling.GiveUp("the leader started from an image of the time after");
         }

@@ -140,7 +140,7 @@ public final class ImageDriver implements StateListener {
         return ImageController.isDue(state.checkpoints(), own.journalBytes(), loop.wallMs(), limits.get());
     }
 
-    private void onAnswers(Map<HostPort, MemberStanding> answers) {
+    private void onAnswers(Map<HostPort, MemberImageStatus> answers) {
         ImageController.choose(answers, self, leader.state().checkpoints(), loop.wallMs())
                 .ifPresent(member -> await(give(member), task -> LOG.info("{} writes an image", task.member())));
     }
@@ -159,7 +159,7 @@ public final class ImageDriver implements StateListener {
         });
     }
 
-    private void onTaskAnswer(Task task, @Nullable MemberStanding answer) {
+    private void onTaskAnswer(Task task, @Nullable MemberImageStatus answer) {
         if (answer != null) {
             heardMs = loop.nowMs();
         }
@@ -181,15 +181,15 @@ public final class ImageDriver implements StateListener {
                 ended -> LOG.debug("{} ended: {}", task, ended));
     }
 
-    private CompletableFuture<Map<HostPort, MemberStanding>> askAll() {
-        Map<HostPort, CompletableFuture<@Nullable MemberStanding>> asked = new HashMap<>();
+    private CompletableFuture<Map<HostPort, MemberImageStatus>> askAll() {
+        Map<HostPort, CompletableFuture<@Nullable MemberImageStatus>> asked = new HashMap<>();
         others.get().forEach(member -> asked.put(member, ask(member, 0)));
         asked.put(self, ask(self, 0));
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
                 .thenApply(all -> {
-                    Map<HostPort, MemberStanding> answers = new TreeMap<>();
+                    Map<HostPort, MemberImageStatus> answers = new TreeMap<>();
                     asked.forEach((member, answer) -> {
-                        MemberStanding standing = answer.join();
+                        MemberImageStatus standing = answer.join();
                         if (standing != null) {
                             answers.put(member, standing);
                         }
@@ -199,8 +199,8 @@ public final class ImageDriver implements StateListener {
     }
 
     /** Completes on the event loop, with null if the member does not respond. */
-    private CompletableFuture<@Nullable MemberStanding> ask(HostPort member, long task) {
-        CompletableFuture<@Nullable MemberStanding> heard = new CompletableFuture<>();
+    private CompletableFuture<@Nullable MemberImageStatus> ask(HostPort member, long task) {
+        CompletableFuture<@Nullable MemberImageStatus> heard = new CompletableFuture<>();
         if (member.equals(self)) {
             loop.execute(() -> heard.complete(own.standing(task)));
             return heard;
@@ -243,8 +243,8 @@ public final class ImageDriver implements StateListener {
     }
 
     /** The current status of all members that respond. Thread-safe. */
-    CompletableFuture<Map<HostPort, MemberStanding>> standings() {
-        CompletableFuture<Map<HostPort, MemberStanding>> all = new CompletableFuture<>();
+    CompletableFuture<Map<HostPort, MemberImageStatus>> standings() {
+        CompletableFuture<Map<HostPort, MemberImageStatus>> all = new CompletableFuture<>();
         loop.execute(() -> {
             var unused = askAll().thenAccept(all::complete);
         });

@@ -66,7 +66,7 @@ public final class ImageHandlers {
         }
     }
 
-    private static MetaCheckpointReply reply(MemberStanding standing) {
+    private static MetaCheckpointReply reply(MemberImageStatus standing) {
         MetaCheckpointReply reply = new MetaCheckpointReply()
                 .setErr(Wire.error(ErrorCode.ERR_OK))
                 .setAppliedIndex(standing.appliedIndex())
@@ -79,12 +79,12 @@ public final class ImageHandlers {
     }
 
     /** Null for an error reply. */
-    static @Nullable MemberStanding standing(MetaCheckpointReply reply) {
+    static @Nullable MemberImageStatus standing(MetaCheckpointReply reply) {
         if (Wire.error(reply.getErr()) != ErrorCode.ERR_OK) {
             return null;
         }
         String failure = reply.getFailure();
-        return new MemberStanding(
+        return new MemberImageStatus(
                 reply.getAppliedIndex(),
                 reply.getFreeHeapBytes(),
                 reply.isKnown(),

@@ -141,12 +141,12 @@ public final class ImageWorker implements StateListener {
     }
 
     /** Returns this member's status, and starts writing the image if the task is its own. Must be called on the event loop. */
-    MemberStanding standing(long taskId) {
+    MemberImageStatus standing(long taskId) {
         Task known = task;
         long applied = leader.applied().index();
         long free = freeHeapBytes.getAsLong();
         if (known == null || known.id != taskId || taskId == 0) {
-            return new MemberStanding(applied, free, false, fault, 0, 0, 0);
+            return new MemberImageStatus(applied, free, false, fault, 0, 0, 0);
         }
         boolean isOwn = leader.state()
                 .checkpoints()
@@ -160,8 +160,8 @@ public final class ImageWorker implements StateListener {
         Image made = known.image;
         String failure = fault.isEmpty() ? known.failure : fault;
         return made == null
-                ? new MemberStanding(applied, free, true, failure, 0, 0, 0)
-                : new MemberStanding(applied, free, true, failure, made.index(), made.digest(), made.bytes());
+                ? new MemberImageStatus(applied, free, true, failure, 0, 0, 0)
+                : new MemberImageStatus(applied, free, true, failure, made.index(), made.digest(), made.bytes());
     }
 
     private void write(Task known) {

@@ -25,13 +25,13 @@ class ImageControllerTest {
     private static final long NOW_MS = 100_000_000;
     private static final Limits LIMITS = new Limits(8 * MIB, 3_600_000);
 
-    private final Map<HostPort, MemberStanding> members = new HashMap<>(Map.of(
+    private final Map<HostPort, MemberImageStatus> members = new HashMap<>(Map.of(
             LEADER, standing(5_000, 900),
             ONE, standing(5_000, 200),
             OTHER, standing(4_990, 300)));
 
-    private static MemberStanding standing(long appliedIndex, long freeMib) {
-        return new MemberStanding(appliedIndex, freeMib * MIB, false, "", 0, 0, 0);
+    private static MemberImageStatus standing(long appliedIndex, long freeMib) {
+        return new MemberImageStatus(appliedIndex, freeMib * MIB, false, "", 0, 0, 0);
     }
 
     private static MetaImages imageOf(long bytes, long atMs) {
@@ -119,7 +119,7 @@ class ImageControllerTest {
         assertThat(ImageController.judge(began, standing(70, 100), 0)).isInstanceOf(Ruling.GiveUp.class);
     }
 
-    private static MemberStanding answer(boolean knowsTask, long index, long digest) {
-        return new MemberStanding(100, MIB, knowsTask, "", index, digest, 1_000);
+    private static MemberImageStatus answer(boolean knowsTask, long index, long digest) {
+        return new MemberImageStatus(100, MIB, knowsTask, "", index, digest, 1_000);
     }
 }

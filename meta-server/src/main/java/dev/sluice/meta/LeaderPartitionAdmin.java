@@ -1,0 +1,78 @@
+package dev.sluice.meta;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.admin.PartitionAdmin;
+import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Move;
+import dev.sluice.meta.guardian.NodeLiveness;
+import dev.sluice.meta.node.AwaitedNodes;
+import dev.sluice.meta.node.GuardianDriver;
+import dev.sluice.meta.node.MassFailureFreeze;
+import dev.sluice.meta.node.NodeRegistry;
+import dev.sluice.meta.node.PrimaryReadiness;
+import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Partition;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the admin handlers access to partition status and replica moves by delegating to the leader's components. */
+record LeaderPartitionAdmin(
+        NodeRegistry registry,
+        PrimaryReadiness primaries,
+        GuardianDriver keeper,
+        MassFailureFreeze freeze,
+        AwaitedNodes awaited)
+        implements PartitionAdmin {
+    @Override
+    public ClusterView view(MetaState state) {
+        return registry.view(state);
+    }
+
+    @Override
+    public FunctionLevel functionLevel(MetaState state) {
+        return freeze.level(state);
+    }
+
+    @Override
+    public Map<Gpid, Move> moves() {
+        return keeper.moves();
+    }
+
+    @Override
+    public boolean begin(Gpid gpid, Move move) {
+        return keeper.begin(gpid, move);
+    }
+
+    @Override
+    public boolean isServing(Partition partition) {
+        return primaries.isServing(partition);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
+        return primaries.whenServed(appId, waitMs);
+    }
+
+    @Override
+    public boolean awaitsNodes() {
+        return awaited.any();
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs) {
+        return awaited.whenNone(waitMs);
+    }
+
+    @Override
+    public Set<HostPort> deadNodes() {
+        return registry.standings().entrySet().stream()
+                .filter(node -> node.getValue() == NodeLiveness.DEAD)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+}

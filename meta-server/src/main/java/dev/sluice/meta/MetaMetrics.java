@@ -1,0 +1,151 @@
+package dev.sluice.meta;
+
+import dev.sluice.common.metrics.Metrics;
+import dev.sluice.meta.admin.PartitionAdmin;
+import dev.sluice.meta.checkpoint.CheckpointAges;
+import dev.sluice.meta.guardian.NodeLiveness;
+import dev.sluice.meta.image.coordination.RestartEstimate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.node.NodeRegistry;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.Restores;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Registers the metrics of the meta group and its nodes. A follower reports its replayed state, and 0 for node counts. */
+final class MetaMetrics {
+    private final MetaLeader leader;
+    private final NodeRegistry registry;
+    private final PartitionAdmin care;
+
+    private MetaMetrics(MetaLeader leader, NodeRegistry registry, PartitionAdmin care) {
+        this.leader = leader;
+        this.registry = registry;
+        this.care = care;
+    }
+
+    static void register(
+            Metrics metrics,
+            MetaLeader leader,
+            NodeRegistry registry,
+            PartitionAdmin care,
+            RestartEstimate restart,
+            CheckpointAges ages) {
+        MetaMetrics meters = new MetaMetrics(leader, registry, care);
+        metrics.gauge("meta_is_leader", "1 on the leader of the group.", () -> leader.holdsLease() ? 1 : 0);
+        metrics.gauge(
+                "format_version",
+                "Format version that the cluster writes.",
+                () -> meters.state().format());
+        metrics.gauge("alive_nodes", "Replica servers that are alive.", () -> meters.nodes(NodeLiveness.LIVE));
+        metrics.gauge("unalive_nodes", "Replica servers that are dead.", () -> meters.nodes(NodeLiveness.DEAD));
+        metrics.gauge(
+                "apps",
+                "Apps that can be used.",
+                () -> meters.state().apps().stream().filter(App::isAvailable).count());
+        metrics.gauge(
+                "restore_failed_apps",
+                "Apps that refuse all clients because their restore has failed or was canceled.",
+                () -> meters.state().apps().stream()
+                        .filter(app -> Restores.hasFailed(meters.state(), app))
+                        .count());
+        metrics.gauge(
+                "dropped_apps",
+                "Apps that can be recalled.",
+                () -> meters.state().apps().stream()
+                        .filter(app -> !app.isAvailable())
+                        .count());
+        metrics.gauge(
+                "bulk_load_running_count",
+                "Loads under way.",
+                () -> meters.state().loads().byApp().values().stream()
+                        .filter(load -> load.phase().isLoading())
+                        .count());
+        metrics.gauge(
+                "healthy_partitions",
+                "Partitions that can be read, with all their replicas.",
+                () -> meters.partitions(
+                        (app, partition, readable) -> readable && members(partition) >= app.maxReplicaCount()));
+        metrics.gauge(
+                "unreadable_partitions",
+                "Partitions that have no primary that answers clients.",
+                () -> meters.partitions((app, partition, readable) -> !readable));
+        metrics.gauge(
+                "partially_lost_partitions",
+                "Partitions that can be read, with too few replicas.",
+                () -> meters.partitions(
+                        (app, partition, readable) -> readable && members(partition) < app.maxReplicaCount()));
+        metrics.gauge(
+                "meta_journal_bytes_since_image",
+                "Bytes of journal that a restart of this server replays.",
+                restart::journalBytes);
+        metrics.gauge(
+                "meta_image_age_seconds",
+                "Since the last image of the meta state was written; 0 before the first.",
+                restart::imageAgeSeconds);
+        metrics.gauge(
+                "meta_restart_ms", "Estimated time for which a restart of this server reads.", restart::restartMs);
+        metrics.gauge(
+                "meta_checkpoint_failed_members",
+                "Meta servers that failed to write an image within the last hour.",
+                restart::failedMembers);
+        metrics.gauges(
+                "checkpoint_age_seconds",
+                "Since the newest complete checkpoint of that app was begun; before the first, since its schedule was set.",
+                () -> ages.apps().stream()
+                        .collect(Collectors.toMap(
+                                app -> Map.of("app_id", Integer.toString(app.id()), "app_name", app.name()),
+                                app -> ages.seconds(app.id()))));
+        restart.onFirstFailure(member -> metrics.gauge(
+                "meta_checkpoint_failed_at_seconds",
+                "When that meta server failed last to write an image, since 1970; 0 if not within the last hour.",
+                () -> restart.failedAtSeconds(member),
+                "member",
+                member.toString()));
+        metrics.gauges(
+                "node_clock_offset_ms",
+                "How far that replica server's wall clock is ahead of the leader's; negative if behind.",
+                () -> leader.clock().offsetsMs().entrySet().stream()
+                        .collect(Collectors.toMap(
+                                node -> Map.of("node", node.getKey().toString()), node -> (double) node.getValue())));
+        metrics.gauge(
+                "age_deletion_paused",
+                "1 while this server deletes nothing by age, because other servers do not confirm its wall clock.",
+                () -> leader.clock().agreedMs().isPresent() ? 0 : 1);
+    }
+
+    private interface OfPartition {
+        boolean test(App app, Partition partition, boolean readable);
+    }
+
+    private MetaState state() {
+        return leader.state();
+    }
+
+    private static int members(Partition partition) {
+        return partition.configuration().members().size();
+    }
+
+    private double partitions(OfPartition wanted) {
+        MetaState state = state();
+        Predicate<Partition> isReadable = care.isReadable();
+        long found = 0;
+        for (App app : state.apps()) {
+            if (app.isAvailable()) {
+                boolean isOpen = !Restores.hasFailed(state, app);
+                Predicate<Partition> ofApp =
+                        partition -> wanted.test(app, partition, isOpen && isReadable.test(partition));
+                found += state.partitionsOf(app.id()).stream().filter(ofApp).count();
+            }
+        }
+        return found;
+    }
+
+    private double nodes(NodeLiveness standing) {
+        Map<?, NodeLiveness> standings = registry.standings();
+        return standings.values().stream().filter(standing::equals).count();
+    }
+}

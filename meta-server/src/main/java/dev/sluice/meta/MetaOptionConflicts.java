@@ -1,0 +1,43 @@
+package dev.sluice.meta;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.config.Addresses;
+import dev.sluice.common.config.Config;
+import dev.sluice.common.config.ConfigException;
+import dev.sluice.meta.admin.AdminOptions;
+import java.util.List;
+import java.util.Set;
+
+/** Rejects meta server options that are valid individually but conflict with each other. */
+final class MetaOptionConflicts {
+    private static final int PORT_MAX = 65_535;
+
+    private MetaOptionConflicts() {}
+
+    /** Throws a {@link ConfigException} that names the conflicting options. */
+    static void refuse(Config config) {
+        List<HostPort> servers = Addresses.of(config, MetaOptions.SERVERS);
+        int offset = config.get(MetaOptions.RAFT_PORT_OFFSET);
+        if (Set.copyOf(servers).size() < servers.size()) {
+            throw new ConfigException(MetaOptions.SERVERS + " = " + servers + ": expected each server once");
+        }
+        for (HostPort server : servers) {
+            int port = server.port() + offset;
+            if (port > PORT_MAX) {
+                throw new ConfigException(MetaOptions.RAFT_PORT_OFFSET + " = " + offset + " and " + server + " in "
+                        + MetaOptions.SERVERS + ": the servers would talk to each other on port " + port
+                        + ", expected at most " + PORT_MAX);
+            }
+            if (servers.contains(new HostPort(server.host(), port))) {
+                throw new ConfigException(MetaOptions.RAFT_PORT_OFFSET + " = " + offset + " and " + MetaOptions.SERVERS
+                        + ": port " + port + " of " + server.host() + " would be that of two servers");
+            }
+        }
+        int least = config.get(AdminOptions.MIN_ALLOWED_REPLICA_COUNT);
+        int most = config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT);
+        if (least > most) {
+            throw new ConfigException(AdminOptions.MIN_ALLOWED_REPLICA_COUNT + " = " + least + " is more than "
+                    + AdminOptions.MAX_ALLOWED_REPLICA_COUNT + " = " + most + ": no app could be made");
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.sluice.meta.admin;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Move;
+import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Partition;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The leader's unjournaled partition status and its replica moves. Call on the leader's event loop unless stated otherwise. */
+public interface PartitionAdmin {
+    /** A view of the nodes as of the given state. */
+    ClusterView view(MetaState state);
+
+    /** The effective function level: the configured one, capped at {@code FREEZED} while too few nodes are alive. Thread-safe. */
+    FunctionLevel functionLevel(MetaState state);
+
+    /** The moves in progress. Thread-safe. */
+    Map<Gpid, Move> moves();
+
+    /** Starts a move. Returns false if the partition already has one. */
+    boolean begin(Gpid gpid, Move move);
+
+    /** True unless the partition's primary is known not to be serving yet. Thread-safe. */
+    boolean isServing(Partition partition);
+
+    /** Matches the partitions for which {@link RoutingQuery} returns a serving primary, given the nodes dead right now. Thread-safe. */
+    default Predicate<Partition> isReadable() {
+        Set<HostPort> dead = deadNodes();
+        return partition -> partition.primary() != null
+                && isServing(partition)
+                && !dead.containsAll(partition.configuration().members());
+    }
+
+    /** Completes when all partitions of the app are served, or after {@code waitMs}. */
+    CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs);
+
+    /** True while a new leader waits for its known nodes to register, so a node that is not alive now may be shortly. */
+    boolean awaitsNodes();
+
+    /** Completes when {@link #awaitsNodes} is false, or after {@code waitMs}. Thread-safe. */
+    CompletableFuture<@Nullable Void> whenNodesRegistered(long waitMs);
+
+    /** The nodes that have been silent for longer than any lease. Thread-safe. */
+    Set<HostPort> deadNodes();
+}

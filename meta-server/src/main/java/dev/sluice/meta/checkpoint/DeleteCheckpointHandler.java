@@ -1,0 +1,102 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.BackupChangeResponse;
+import dev.sluice.wire.admin.DeleteBackupRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Marks a checkpoint for deletion on an operator's request, unless it is still needed. {@link RetentionDriver} deletes the files. */
+public final class DeleteCheckpointHandler {
+    private final MetaLeader leader;
+    private final RetentionDriver retention;
+    private final StoreExecutors storeThreads;
+
+    /** Creates the handler. {@code storeThreads} run the blocking store calls. */
+    public DeleteCheckpointHandler(MetaLeader leader, RetentionDriver retention, StoreExecutors storeThreads) {
+        this.leader = leader;
+        this.retention = retention;
+        this.storeThreads = storeThreads;
+    }
+
+    /** Registers the handler. */
+    public void register(LeaderGate gate) {
+        gate.begin(AdminRpcs.DELETE_BACKUP, this::delete, error -> CheckpointHandlers.changed(error, ""));
+    }
+
+    private CompletableFuture<BackupChangeResponse> delete(DeleteBackupRequest request) {
+        Optional<BackupChangeResponse> refusal = findRefusal(leader.state(), request);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(refusal.get());
+        }
+        int appId = leader.state().findApp(request.getAppName()).orElseThrow().id();
+        List<Checkpoint> newer = leader.state().checkpointsOf(appId).complete().stream()
+                .filter(checkpoint -> checkpoint.epoch() > request.getEpoch())
+                .toList();
+        if (newer.isEmpty()) {
+            return CompletableFuture.completedFuture(isNewest(request));
+        }
+        return StoreLookup.ask(
+                storeThreads.of(newer.get(0).provider(), "requests for app " + appId),
+                () -> retention.firstIntact(newer),
+                whole -> whole == 0
+                        ? CompletableFuture.completedFuture(isNewest(request))
+                        : leader.submit((state, wallMs) -> decide(state, request, appId, whole)),
+                CheckpointHandlers::changed);
+    }
+
+    private static BackupChangeResponse isNewest(DeleteBackupRequest request) {
+        return refused("it is the newest good one of app '" + request.getAppName() + "': make another one first");
+    }
+
+    private static BackupChangeResponse refused(String reason) {
+        return CheckpointHandlers.changed(ErrorCode.ERR_INVALID_STATE, reason);
+    }
+
+    private static Decision<BackupChangeResponse> decide(
+            MetaState state, DeleteBackupRequest request, int appId, long wholeEpoch) {
+        Optional<BackupChangeResponse> refusal = findRefusal(state, request);
+        if (refusal.isPresent()) {
+            return Decision.reply(refusal.get());
+        }
+        boolean isWholeOneThere =
+                state.checkpointsOf(appId).complete().stream().anyMatch(checkpoint -> checkpoint.epoch() == wholeEpoch);
+        return isWholeOneThere
+                ? Decision.record(
+                        CheckpointHandlers.changed(ErrorCode.ERR_OK, ""),
+                        new SavesGivenUp(appId, List.of(request.getEpoch())))
+                : Decision.reply(isNewest(request));
+    }
+
+    private static Optional<BackupChangeResponse> findRefusal(MetaState state, DeleteBackupRequest request) {
+        App app = state.findApp(request.getAppName()).orElse(null);
+        if (app == null) {
+            return Optional.of(CheckpointHandlers.changed(
+                    ErrorCode.ERR_APP_NOT_EXIST, "there is no app '" + request.getAppName() + "'"));
+        }
+        List<Checkpoint> complete = state.checkpointsOf(app.id()).complete();
+        Checkpoint wanted = complete.stream()
+                .filter(checkpoint -> checkpoint.epoch() == request.getEpoch())
+                .findFirst()
+                .orElse(null);
+        if (wanted == null) {
+            return Optional.of(CheckpointHandlers.changed(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "this cluster remembers no checkpoint " + request.getEpoch() + " of app '" + app.name()
+                            + "', but "
+                            + complete.stream().map(Checkpoint::epoch).limit(10).toList()
+                            + "; any other one is deleted by removing its directory"));
+        }
+        return Retention.findUse(state, wanted).map(DeleteCheckpointHandler::refused);
+    }
+}

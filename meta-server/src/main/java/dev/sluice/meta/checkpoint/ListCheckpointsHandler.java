@@ -1,0 +1,198 @@
+package dev.sluice.meta.checkpoint;
+
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.BlockStores.Place;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.CheckpointDirectory.Entry;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.Clock;
+import dev.sluice.meta.leader.LeaderGate;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.StoreExecutors;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.ListBackupsRequest;
+import dev.sluice.wire.admin.ListBackupsResponse;
+import dev.sluice.wire.admin.ListedBackup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/** Lists the checkpoints that exist in the stores, rather than those that the meta state tracks. */
+public final class ListCheckpointsHandler {
+    /** The time budget per page, so that the client does not time out. The rest is left to the next request. */
+    private static final long PAGE_MS = 2_000;
+
+    private final MetaLeader leader;
+    private final Clock clock;
+    private final BlockStores stores;
+    private final RetentionDriver retention;
+    private final StoreExecutors storeThreads;
+
+    /** Creates the handler. {@code storeThreads} run the blocking store calls. */
+    public ListCheckpointsHandler(
+            MetaLeader leader,
+            Clock clock,
+            BlockStores stores,
+            RetentionDriver retention,
+            StoreExecutors storeThreads) {
+        this.leader = leader;
+        this.clock = clock;
+        this.stores = stores;
+        this.retention = retention;
+        this.storeThreads = storeThreads;
+    }
+
+    /** Registers the handler. */
+    public void register(LeaderGate gate) {
+        gate.begin(AdminRpcs.LIST_BACKUPS, this::list, error -> refused(error, ""));
+    }
+
+    private static ListBackupsResponse refused(ErrorCode code, String hint) {
+        return new ListBackupsResponse()
+                .setErr(Wire.error(code))
+                .setHintMessage(hint)
+                .setBackups(List.of());
+    }
+
+    /**
+     * A location to list.
+     *
+     * @param appNames the apps to include; empty for all
+     */
+    private record Where(Place place, Set<String> appNames) {}
+
+    private CompletableFuture<ListBackupsResponse> list(ListBackupsRequest request) {
+        MetaState state = leader.state();
+        String name = request.getAppName();
+        App app = state.findApp(name).orElse(null);
+        if (request.getPlace().isEmpty() && app == null) {
+            return CompletableFuture.completedFuture(refused(
+                    ErrorCode.ERR_APP_NOT_EXIST,
+                    "there is no app '" + name + "'; a directory tells which checkpoints lie there"));
+        }
+        List<Where> known = request.getPlace().isEmpty() && app != null ? placesOf(state, app.id()) : List.of();
+        return StoreLookup.ask(
+                StoreLookup.threads(
+                        stores,
+                        storeThreads,
+                        request.getPlace(),
+                        known.isEmpty() ? null : known.get(0).place.provider(),
+                        known.isEmpty() ? null : known.get(0).place.path(),
+                        name),
+                () -> page(
+                        state,
+                        request.getPlace().isEmpty()
+                                ? known
+                                : List.of(new Where(
+                                        stores.find(request.getPlace()), name.isEmpty() ? Set.of() : Set.of(name))),
+                        request.getBeforeEpoch()),
+                CompletableFuture::completedFuture,
+                ListCheckpointsHandler::refused);
+    }
+
+    /** All locations to which the cluster has written checkpoints of the app, with the app's names at the time. */
+    private static List<Where> placesOf(MetaState state, int appId) {
+        Map<Place, Set<String>> places = new LinkedHashMap<>();
+        state.findSave(appId)
+                .ifPresent(save -> places.computeIfAbsent(
+                                new Place(save.provider(), save.root()), place -> new TreeSet<>())
+                        .add(save.appName()));
+        for (Checkpoint made : state.checkpointsOf(appId).made()) {
+            places.computeIfAbsent(new Place(made.provider(), made.root()), place -> new TreeSet<>())
+                    .add(made.appName());
+        }
+        return places.entrySet().stream()
+                .map(place -> new Where(place.getKey(), place.getValue()))
+                .toList();
+    }
+
+    /** One epoch in a checkpoint directory. */
+    private record Candidate(long epoch, CheckpointDirectory directory, Set<String> appNames) {}
+
+    private ListBackupsResponse page(MetaState state, List<Where> places, long beforeEpoch)
+            throws SourceException, BlockStoreException {
+        long endMs = clock.nowMs() + PAGE_MS;
+        List<Candidate> candidates = new ArrayList<>();
+        for (Where where : places) {
+            CheckpointDirectory.Selection named =
+                    new CheckpointDirectory(stores.require(where.place.provider()), where.place.path()).select();
+            Set<String> appNames = named.app().isEmpty() ? where.appNames : Set.of(named.app());
+            List<Long> epochs = named.epoch() == 0 ? named.directory().epochs() : List.of(named.epoch());
+            epochs.stream()
+                    .filter(epoch -> beforeEpoch == 0 || epoch < beforeEpoch)
+                    .forEach(epoch -> candidates.add(new Candidate(epoch, named.directory(), appNames)));
+        }
+        candidates.sort(Comparator.comparingLong(Candidate::epoch).reversed());
+        List<ListedBackup> found = new ArrayList<>();
+        long seen = 0;
+        for (Candidate candidate : candidates) {
+            if (seen > candidate.epoch && clock.nowMs() >= endMs) {
+                return answer(found, seen);
+            }
+            seen = candidate.epoch;
+            for (Entry entry : candidate.directory.at(candidate.epoch)) {
+                if (candidate.appNames.isEmpty()
+                        || candidate.appNames.contains(entry.location().app())) {
+                    found.add(look(state, candidate.directory.store(), entry));
+                }
+            }
+        }
+        return answer(found, 0);
+    }
+
+    private static ListBackupsResponse answer(List<ListedBackup> found, long next) {
+        return new ListBackupsResponse()
+                .setErr(Wire.error(ErrorCode.ERR_OK))
+                .setBackups(found)
+                .setNext(next);
+    }
+
+    private ListedBackup look(MetaState state, BlockStore store, Entry entry) {
+        ListedBackup listed = new ListedBackup()
+                .setEpoch(entry.epoch())
+                .setAppName(entry.location().app())
+                .setPlace(store.describe(entry.location().directory()));
+        state.appCheckpoints().stream()
+                .flatMap(ofApp -> ofApp.made().stream())
+                .filter(made -> made.epoch() == entry.epoch() && made.appName().equals(listed.getAppName()))
+                .findFirst()
+                .ifPresent(made -> listed.setStartedAtMs(made.atMs()));
+        FileSetLocation location = entry.location();
+        if (state.isGivenUp(new LoadSource("", location.root(), location.cluster(), location.app()))) {
+            return listed.setMessage("is being deleted");
+        }
+        if (!entry.isComplete()) {
+            boolean isBeingWritten =
+                    state.saves().stream().anyMatch(save -> save.isUnderWay() && save.epoch() == entry.epoch());
+            return listed.setMessage(isBeingWritten ? "is being written" : "was not completed");
+        }
+        Optional<String> damage = retention.findDamage(entry.epoch());
+        if (damage.isPresent()) {
+            return listed.setMessage(damage.get());
+        }
+        try {
+            FileSetSource source = new FileSetSource(store, entry.location());
+            FileSetSource.Contents contents = source.requireWhole();
+            listed.setParentEpoch(source.readOrigin().parentEpoch());
+            return listed.setGood(true).setRows(contents.rows()).setBytes(contents.bytes());
+        } catch (SourceException e) {
+            return listed.setMessage(String.valueOf(e.getMessage()));
+        }
+    }
+}

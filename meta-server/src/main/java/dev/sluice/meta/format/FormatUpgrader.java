@@ -1,0 +1,176 @@
+package dev.sluice.meta.format;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.command.RemoteCommands;
+import dev.sluice.common.command.ServerInfo;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.WireString;
+import dev.sluice.wire.admin.Command;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the cluster's format version to the newest that all servers can read. The leader polls the other meta servers with {@code
+ * server-info} every few seconds; replica servers report their version when they register.
+ */
+public final class FormatUpgrader implements StateListener {
+    /** The remote command that checks at once. */
+    public static final String COMMAND = "meta.check-format";
+
+    private static final Logger LOG = LoggerFactory.getLogger(FormatUpgrader.class);
+    private static final long LOOK_EVERY_MS = 5_000;
+    private static final int ANSWER_MS = 2_000;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final EventLoop loop;
+    private final MetaLeader leader;
+    private final RpcClient rpc;
+    private final Supplier<List<HostPort>> otherMetaServers;
+    private final Supplier<Map<HostPort, Integer>> nodes;
+    private final BooleanSupplier mayRaise;
+    /** The current leader term, used to discard stale polls; 0 while not leading. */
+    private long term;
+
+    private volatile String standing = "";
+
+    /**
+     * Creates the listener, which polls only while this server leads.
+     * @param otherMetaServers the other current members of the group
+     * @param nodes the newest version that each registered replica server reads; 0 for one that is offline and may return
+     * @param mayRaise whether the operator allows raising the version
+     */
+    public FormatUpgrader(
+            EventLoop loop,
+            MetaLeader leader,
+            RpcClient rpc,
+            Supplier<List<HostPort>> otherMetaServers,
+            Supplier<Map<HostPort, Integer>> nodes,
+            BooleanSupplier mayRaise) {
+        this.loop = loop;
+        this.leader = leader;
+        this.rpc = rpc;
+        this.otherMetaServers = otherMetaServers;
+        this.nodes = nodes;
+        this.mayRaise = mayRaise;
+    }
+
+    /** Describes the current format version and what blocks a newer one. Thread-safe. */
+    public String describe() {
+        int written = leader.state().format();
+        return written >= FormatVersions.NEWEST ? String.valueOf(written) : written + standing;
+    }
+
+    @Override
+    public void onLeading(long newTerm, MetaState state) {
+        term = newTerm;
+        standing = "";
+        look(newTerm);
+    }
+
+    @Override
+    public void onLeadershipLost() {
+        term = 0;
+    }
+
+    private void look(long of) {
+        if (of == term && leader.state().format() < FormatVersions.NEWEST) {
+            loop.schedule(LOOK_EVERY_MS, () -> look(of));
+            askServers(of);
+        }
+    }
+
+    /** Adds the command that asks the servers at once. */
+    public void register(RemoteCommands commands) {
+        commands.register(
+                COMMAND, "Checks now whether the format version can be raised; shows the last result.", arguments -> {
+                    loop.execute(() -> {
+                        if (term != 0 && leader.state().format() < FormatVersions.NEWEST) {
+                            askServers(term);
+                        }
+                    });
+                    return describe();
+                });
+    }
+
+    private void askServers(long of) {
+        MetaState state = leader.state();
+        // A cluster without replica servers is still being set up.
+        if (state.clusterId().isEmpty() || state.nodes().isEmpty()) {
+            return;
+        }
+        Map<HostPort, CompletableFuture<Integer>> asked = new HashMap<>();
+        otherMetaServers.get().forEach(server -> asked.put(server, ask(server)));
+        var unused = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
+                .thenRun(() -> loop.execute(() -> {
+                    if (of == term) {
+                        Map<HostPort, Integer> newest = new HashMap<>(nodes.get());
+                        asked.forEach((server, answer) -> newest.put(server, answer.join()));
+                        onAnswers(new SupportedFormats(newest));
+                    }
+                }));
+    }
+
+    private void onAnswers(SupportedFormats census) {
+        int written = leader.state().format();
+        int shared = census.shared(FormatVersions.NEWEST);
+        if (shared <= written) {
+            note("; " + FormatVersions.NEWEST + " waits for " + census.obstacle(FormatVersions.NEWEST));
+        } else if (!mayRaise.getAsBoolean()) {
+            note("; all servers read " + shared + ", which waits for the option raise_format");
+        } else {
+            var unused = leader.submit((state, wallMs) -> state.format() >= shared
+                            ? Decision.reply(state.format())
+                            : Decision.record(shared, new FormatRaised(shared)))
+                    .whenComplete((raised, failure) -> {
+                        if (failure == null) {
+                            LOG.info("The cluster writes format version {}: earlier releases cannot read it", raised);
+                        } else {
+                            LOG.warn("The format version is not raised yet; it is tried again", failure);
+                        }
+                    });
+        }
+    }
+
+    private void note(String now) {
+        if (!now.equals(standing)) {
+            standing = now;
+            LOG.info("The cluster writes format version {}", describe());
+        }
+    }
+
+    private CompletableFuture<Integer> ask(HostPort server) {
+        return rpc.call(
+                        server,
+                        AdminRpcs.REMOTE_COMMAND,
+                        RequestHeader.toServer(ANSWER_MS),
+                        new Command(ServerInfo.COMMAND, List.of()))
+                .handle((answer, failure) -> failure == null ? newest(answer) : SupportedFormats.UNKNOWN);
+    }
+
+    /** The first release does not report this field. */
+    private static int newest(WireString answer) {
+        try {
+            return JSON.readTree(answer.text()).path(ServerInfo.NEWEST_FORMAT).asInt(FormatVersions.FIRST);
+        } catch (JsonProcessingException e) {
+            LOG.warn("{} of another meta server is no JSON: {}", ServerInfo.COMMAND, answer.text(), e);
+            return SupportedFormats.UNKNOWN;
+        }
+    }
+}

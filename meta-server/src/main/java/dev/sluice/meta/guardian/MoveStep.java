@@ -1,0 +1,73 @@
+package dev.sluice.meta.guardian;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.Partition;
+import java.util.Optional;
+
+/** The next step of a move, for a partition whose primary is live. */
+record MoveStep(Kind kind, String why) {
+    /** The action to take. */
+    enum Kind {
+        /** The node being added catches up as a learner. */
+        LEARN,
+        /** The primary is asked to stop serving and has not confirmed yet. */
+        HAND_OVER,
+        /** The primary has confirmed the handover, so the new primary takes over. */
+        SWITCH,
+        /** The outgoing member is removed. */
+        LEAVE,
+        /** The move is complete. */
+        DONE,
+        /** The move can no longer be completed. */
+        FAILED
+    }
+
+    /**
+     * @param said the primary's report under the current ballot, if any
+     * @param asked the sequence number of the pending handover request; 0 if there is none
+     * @param full the partition's target replica count
+     */
+    static MoveStep of(
+            Move move, Partition partition, ClusterView view, Optional<ReplicaView> said, long asked, int full) {
+        Configuration now = partition.configuration();
+        if (view.wallMs() >= move.untilMs()) {
+            return failed("it took too long");
+        }
+        HostPort add = move.add();
+        if (add != null && !now.hasMember(add)) {
+            return view.isLive(add) ? of(Kind.LEARN) : failed(add + " is not alive");
+        }
+        HostPort primary = move.primary();
+        if (primary != null && !now.isPrimary(primary)) {
+            boolean fit = now.hasMember(primary)
+                    && view.isLive(primary)
+                    && view.findReplica(primary, partition.gpid())
+                            .filter(ReplicaView::isFailed)
+                            .isEmpty();
+            if (!fit) {
+                return failed(primary + " cannot become primary");
+            }
+            boolean confirmed = asked != 0
+                    && said.filter(replica -> replica.handedOver() == asked).isPresent();
+            return of(confirmed ? Kind.SWITCH : Kind.HAND_OVER);
+        }
+        HostPort remove = move.remove();
+        if (remove == null || !now.hasMember(remove)) {
+            return of(Kind.DONE);
+        }
+        if (now.isPrimary(remove)) {
+            return failed(remove + " is primary");
+        }
+        // If another member was lost meanwhile, the added node replaces it and no member is removed.
+        return of(add == null || now.members().size() > full ? Kind.LEAVE : Kind.DONE);
+    }
+
+    private static MoveStep of(Kind kind) {
+        return new MoveStep(kind, "");
+    }
+
+    private static MoveStep failed(String why) {
+        return new MoveStep(Kind.FAILED, why);
+    }
+}

@@ -1,0 +1,142 @@
+package dev.sluice.meta.guardian;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Updates the configurations of restarted replica servers before they are registered.
+ *
+ * <p>A restarted server may have lost unsynced writes, so it is removed from every configuration that has a live member and rejoins as a
+ * learner. The decision waits while a silent member may be alive. When every other member is dead, failed, or arriving too, an {@link
+ * PrimaryElection} chooses the primary. If its voters have not answered yet, the partition is suspended, and the node is registered for its other
+ * partitions.
+ *
+ * <p>A dropped app takes no writes and has no learners, so nothing would add a member back. Its members stay unless they have lost data,
+ * and {@link RecallPlanner} compares their copies later.
+ *
+ * <p>A node is registered once none of its partitions is undecided.
+ */
+public final class NodeRestartPlanner {
+    private NodeRestartPlanner() {}
+
+    /** Returns the records for everything that can be decided now. */
+    public static List<MetaRecord> settle(MetaState state, ClusterView view, int minReplicaCount) {
+        List<HostPort> arriving = view.nodes().keySet().stream()
+                .filter(node -> view.standing(node) == NodeLiveness.ARRIVING)
+                .toList();
+        if (arriving.isEmpty()) {
+            return List.of();
+        }
+        List<Configuration> configurations = new ArrayList<>();
+        List<Suspension> suspensions = new ArrayList<>();
+        List<HostPort> open = new ArrayList<>();
+        for (Partition partition : state.partitions()) {
+            List<HostPort> suspects = partition.configuration().members().stream()
+                    .filter(arriving::contains)
+                    .toList();
+            if (suspects.isEmpty() || partition.waitsForElection()) {
+                continue;
+            }
+            App app = state.requireApp(partition.gpid().appId());
+            Configuration now = partition.configuration();
+            List<HostPort> others = now.members().stream()
+                    .filter(node -> !suspects.contains(node))
+                    .toList();
+            List<HostPort> running = others.stream()
+                    .filter(node -> view.isLive(node) && !view.hasFailed(node, partition))
+                    .toList();
+            Configuration next = now;
+            if (!app.isAvailable()) {
+                next = settleDropped(partition, suspects, view);
+            } else if (!running.isEmpty()) {
+                next = keeping(now, others, running, partition, view);
+            } else if (others.stream().anyMatch(node -> view.standing(node) == NodeLiveness.SILENT)) {
+                open.addAll(suspects);
+            } else {
+                List<HostPort> voters = PrimaryElection.voters(app, partition, minReplicaCount);
+                Optional<HostPort> winner = new PrimaryElection(state, partition, voters, view).findWinner();
+                if (winner.isPresent()) {
+                    next = alone(now, winner.get());
+                } else if (state.format() >= PartitionsSuspended.SINCE) {
+                    suspensions.add(new Suspension(partition.gpid(), voters));
+                } else {
+                    next = withoutElection(partition, suspects, others, view);
+                }
+            }
+            if (!next.equals(now)) {
+                configurations.add(next);
+            }
+        }
+        List<MetaRecord> records = new ArrayList<>();
+        if (!configurations.isEmpty()) {
+            records.add(new PartitionsConfigured(view.wallMs(), configurations));
+        }
+        if (!suspensions.isEmpty()) {
+            records.add(new PartitionsSuspended(suspensions));
+        }
+        for (HostPort node : arriving) {
+            NodeView arrived = view.nodes().get(node);
+            if (arrived != null && !open.contains(node)) {
+                records.add(new NodeRegistered(node, arrived.incarnation(), view.wallMs()));
+            }
+        }
+        return records;
+    }
+
+    /** For formats that cannot record a suspension: trusts the best arriving copy, or leaves the partition to the other members. */
+    private static Configuration withoutElection(
+            Partition partition, List<HostPort> suspects, List<HostPort> others, ClusterView view) {
+        Configuration now = partition.configuration();
+        List<HostPort> holders = suspects.stream()
+                .filter(node -> view.findReplica(node, partition.gpid())
+                        .filter(replica -> !replica.isFailed())
+                        .isPresent())
+                .toList();
+        return ReplicaRanking.mostComplete(holders, partition.gpid(), view)
+                .map(best -> alone(now, best))
+                .orElseGet(() ->
+                        others.isEmpty() ? alone(now, suspects.get(0)) : keeping(now, others, others, partition, view));
+    }
+
+    private static Configuration alone(Configuration now, HostPort primary) {
+        return now.members().equals(List.of(primary)) ? now : now.next(primary, List.of());
+    }
+
+    /** Removes the arriving members that lack the replica, or lack mutations that another member has committed. */
+    private static Configuration settleDropped(Partition partition, List<HostPort> suspects, ClusterView view) {
+        Configuration now = partition.configuration();
+        long committed = now.members().stream()
+                .flatMap(node -> view.findReplica(node, partition.gpid()).stream())
+                .filter(replica -> !replica.isFailed())
+                .mapToLong(ReplicaView::lastCommittedDecree)
+                .max()
+                .orElse(0);
+        List<HostPort> kept = now.members().stream()
+                .filter(node -> !suspects.contains(node)
+                        || view.findReplica(node, partition.gpid())
+                                .filter(replica -> replica.lastPreparedDecree() >= committed)
+                                .isPresent())
+                .toList();
+        return kept.isEmpty() || kept.equals(now.members()) ? now : keeping(now, kept, kept, partition, view);
+    }
+
+    private static Configuration keeping(
+            Configuration now, List<HostPort> kept, List<HostPort> fit, Partition partition, ClusterView view) {
+        HostPort primary = now.members().get(0);
+        HostPort next = kept.contains(primary)
+                ? primary
+                : fit.stream().max(ReplicaRanking.of(partition.gpid(), view)).orElseThrow();
+        return now.next(next, kept.stream().filter(node -> !node.equals(next)).toList());
+    }
+}

@@ -1,0 +1,171 @@
+package dev.sluice.meta.guardian;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RestoreEnvs;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Chooses the primary of a partition whose members have all stopped.
+ *
+ * <p>A replica cannot tell whether its own log is complete, because a log that was cut at a record boundary looks valid. At most one
+ * replica is damaged, so the election waits for two <em>voters</em>: the members of the last configuration that accepted writes. The most
+ * complete of their copies has every acknowledged write. "Empty" and "corrupt" count as answers.
+ */
+public final class PrimaryElection {
+    private static final int QUORUM = 2;
+
+    private final MetaState state;
+    private final Partition partition;
+    private final List<HostPort> voters;
+    private final ClusterView view;
+
+    PrimaryElection(MetaState state, Partition partition, List<HostPort> voters, ClusterView view) {
+        this.state = state;
+        this.partition = partition;
+        this.voters = voters;
+        this.view = view;
+    }
+
+    /** The election that a suspended partition waits for. */
+    public static PrimaryElection of(MetaState state, Partition partition, ClusterView view) {
+        return new PrimaryElection(state, partition, partition.voters(), view);
+    }
+
+    /** Returns the records that resume those of the partitions whose voters have answered. */
+    public static List<MetaRecord> resume(MetaState state, Collection<Gpid> partitions, ClusterView view) {
+        List<Configuration> resumed = new ArrayList<>();
+        for (Gpid gpid : partitions) {
+            Partition partition = state.findPartition(gpid).orElse(null);
+            if (partition != null
+                    && partition.waitsForElection()
+                    && state.requireApp(gpid.appId()).isAvailable()) {
+                of(state, partition, view)
+                        .findWinner()
+                        .ifPresent(
+                                winner -> resumed.add(partition.configuration().next(winner, List.of())));
+            }
+        }
+        return resumed.isEmpty() ? List.of() : List.of(new PartitionsConfigured(view.wallMs(), resumed));
+    }
+
+    /** The members. For a sole member that could not accept writes, also the servers that were removed last. */
+    static List<HostPort> voters(App app, Partition partition, int minReplicaCount) {
+        List<HostPort> voters = new ArrayList<>(partition.configuration().members());
+        List<Partition.Drop> drops = partition.lastDrops();
+        if (voters.size() == 1 && Math.min(minReplicaCount, app.maxReplicaCount()) > 1 && !drops.isEmpty()) {
+            long lastChangeMs = drops.get(drops.size() - 1).atMs();
+            drops.stream().filter(drop -> drop.atMs() == lastChangeMs).forEach(drop -> voters.add(drop.node()));
+        }
+        return voters;
+    }
+
+    /** The voter with the most complete copy; empty while acknowledged writes may be missing from it. */
+    Optional<HostPort> findWinner() {
+        List<HostPort> awaited = awaited();
+        List<HostPort> members = partition.configuration().members();
+        // A single member commits alone what it had proposed before the others left, and clients may have read that.
+        boolean isOnlyMemberAwaited = members.size() == 1 && awaited.contains(members.get(0));
+        if (isOnlyMemberAwaited || voters.size() - awaited.size() < Math.min(QUORUM, voters.size())) {
+            return Optional.empty();
+        }
+        List<HostPort> holders = holders();
+        Optional<HostPort> best = ReplicaRanking.mostComplete(
+                holders.stream().filter(node -> !replica(node).isFailed()).toList(), partition.gpid(), view);
+        if (best.isEmpty()) {
+            // A damaged copy may open again, or serve some rows. Without any copy an operator has to accept the loss.
+            return awaited.isEmpty()
+                    ? ReplicaRanking.mostComplete(holders, partition.gpid(), view)
+                            .or(() -> voters.stream()
+                                    .filter(node -> hasAnswered(node) && hasNoRowsYet())
+                                    .findFirst())
+                    : Optional.empty();
+        }
+        long prepared = replica(best.get()).lastPreparedDecree();
+        boolean isProvenShort = members.size() > 1
+                && holders.stream().anyMatch(node -> replica(node).lastCommittedDecree() > prepared);
+        return isProvenShort ? Optional.empty() : best;
+    }
+
+    /** Says what the partition waits for, and names the command that accepts the risk. */
+    public String describe() {
+        List<HostPort> awaited = awaited();
+        String cause = awaited.isEmpty()
+                ? "no complete copy is left on " + names(voters) + ": bring back a missing disk"
+                : "its members restarted and may have lost writes: start " + names(awaited)
+                        + " (forget_node if its disk is lost)";
+        return cause + describeOverride(partition.gpid(), view);
+    }
+
+    /** The end of a sentence that names the command which assigns a primary at once; empty if no server is alive. */
+    public static String describeOverride(Gpid gpid, ClusterView view) {
+        List<HostPort> usable = view.liveNodes().stream()
+                .filter(node -> view.findReplica(node, gpid)
+                        .filter(replica -> !replica.isFailed())
+                        .isPresent())
+                .toList();
+        Optional<HostPort> best = ReplicaRanking.mostComplete(usable, gpid, view);
+        return best.or(() -> view.liveNodes().stream().findFirst())
+                .map(node -> (best.isPresent() ? ", or accept the risk" : ", or restart the partition empty")
+                        + " with 'propose -g " + gpid + " -p ASSIGN_PRIMARY -t " + node + " -n " + node
+                        + (best.isPresent() ? "'" : " --force'"))
+                .orElse("");
+    }
+
+    /** True for an app that is being restored and has published nothing: its servers may have stopped before they created a replica. */
+    private boolean hasNoRowsYet() {
+        int appId = partition.gpid().appId();
+        return RestoreEnvs.isUnderWay(state.requireApp(appId).envs())
+                && state.loads()
+                        .find(appId)
+                        .filter(load -> load.phase().isPublished())
+                        .isEmpty();
+    }
+
+    private List<HostPort> awaited() {
+        return voters.stream()
+                .filter(node -> !hasAnswered(node)
+                        && state.findNode(node).filter(Node::isForgotten).isEmpty())
+                .toList();
+    }
+
+    private List<HostPort> holders() {
+        return voters.stream()
+                .filter(node -> hasAnswered(node)
+                        && view.findReplica(node, partition.gpid()).isPresent())
+                .toList();
+    }
+
+    /**
+     * True if the leader knows the final state of the voter's log. A server that is registering has just read its disk. The report of
+     * any other server may be out of date, unless it was made under the ballot of the suspension, in which nobody writes.
+     */
+    private boolean hasAnswered(HostPort node) {
+        if (!partition.waitsForElection()) {
+            return view.standing(node) == NodeLiveness.ARRIVING;
+        }
+        return view.isLive(node)
+                && view.findReplica(node, partition.gpid())
+                        .map(replica -> replica.isFailed() || replica.ballot().equals(partition.ballot()))
+                        .orElse(true);
+    }
+
+    private ReplicaView replica(HostPort node) {
+        return view.findReplica(node, partition.gpid()).orElseThrow();
+    }
+
+    private static String names(List<HostPort> nodes) {
+        return nodes.stream().map(HostPort::toString).collect(Collectors.joining(" or "));
+    }
+}

@@ -1,0 +1,215 @@
+package dev.sluice.meta.http;
+
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.wire.WireAddress;
+import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.admin.BackupPartition;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.IngestionStatus;
+import dev.sluice.wire.bulkload.LoadDetails;
+import dev.sluice.wire.bulkload.LoadTransfer;
+import dev.sluice.wire.bulkload.PartitionBulkLoadState;
+import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Converts the progress of loads and app checkpoints to the fields that the web page shows. */
+final class WebPageProgress {
+    /** Maximum number of partitions listed. Those with the least progress are chosen. */
+    private static final int PARTITIONS_MAX = 50;
+
+    /** A query result lists each replica as its address, a note, and a percentage. */
+    private static final Pattern BETWEEN_REASONS = Pattern.compile(", (?=[^ ,]+:\\d+ )");
+
+    private static final Pattern REPLICA = Pattern.compile("[^ ,]+:\\d+");
+    private static final Pattern PERCENT = Pattern.compile(" \\d+%$");
+
+    private WebPageProgress() {}
+
+    /**
+     * One partition of a load or checkpoint.
+     *
+     * @param percent the average progress of its replicas
+     * @param waits what the partition is waiting for; may be empty
+     */
+    private record Part(int index, String state, int percent, String waits, List<Map<String, Object>> replicas) {
+        private Map<String, Object> fields() {
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("index", index);
+            fields.put("state", state);
+            fields.put("percent", percent);
+            fields.put("waits", waits);
+            fields.put("replicas", replicas);
+            return fields;
+        }
+    }
+
+    static Map<String, Object> of(QueryBulkLoadResponse load) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        BulkLoadStatus status = load.getAppStatus();
+        boolean running = load.isIsBulkLoading();
+        fields.put("running", running);
+        fields.put("state", word(status));
+        fields.put("failed", status == BulkLoadStatus.BLS_FAILED);
+        List<Part> parts = new ArrayList<>();
+        LoadDetails details = load.getDetails();
+        for (int index = 0; running && index < load.getPartitionsStatusSize(); index++) {
+            String waits = details == null ? "" : details.getWaiting().getOrDefault(index, "");
+            parts.add(part(load, index, waits));
+        }
+        fields.put("percent", (int)
+                parts.stream().mapToInt(Part::percent).average().orElse(0));
+        if (details != null && details.isSetTransfer()) {
+            LoadTransfer transfer = details.getTransfer();
+            fields.put("percent", percent(transfer.getBytesDone(), transfer.getBytesTotal()));
+            addTransfer(
+                    fields,
+                    transfer.getBytesDone(),
+                    transfer.getBytesTotal(),
+                    transfer.getBytesPerSecond(),
+                    transfer.isSetSecondsLeft() ? transfer.getSecondsLeft() : null);
+        }
+        String hint = load.getHintMsg() == null ? "" : load.getHintMsg();
+        int reason = hint.indexOf(": ");
+        fields.put(
+                "message",
+                running ? (details == null ? "" : details.getNote()) : reason < 0 ? "" : hint.substring(reason + 2));
+        fields.put(
+                "actions",
+                switch (status) {
+                    case BLS_DOWNLOADING, BLS_DOWNLOADED -> running ? List.of("pause", "cancel") : List.of();
+                    case BLS_PAUSING, BLS_PAUSED -> running ? List.of("resume", "cancel") : List.of();
+                    case BLS_INVALID, BLS_INGESTING, BLS_SUCCEED, BLS_FAILED, BLS_CANCELED -> List.of();
+                });
+        addParts(fields, parts);
+        return fields;
+    }
+
+    private static Part part(QueryBulkLoadResponse load, int index, String why) {
+        Map<String, String> notes = new TreeMap<>();
+        List<String> waits = new ArrayList<>();
+        for (String reason : BETWEEN_REASONS.split(why, -1)) {
+            String[] parts = reason.split(" ", 2);
+            if (parts.length == 2 && REPLICA.matcher(parts[0]).matches()) {
+                notes.put(parts[0], PERCENT.matcher(parts[1]).replaceFirst(""));
+            } else if (!reason.isEmpty()) {
+                waits.add(reason);
+            }
+        }
+        if (notes.size() > 1 && Set.copyOf(notes.values()).size() == 1) {
+            waits.add(0, "each " + notes.values().iterator().next());
+            notes.clear();
+        }
+        List<Map<String, Object>> replicas = new ArrayList<>();
+        int sum = 0;
+        for (Map.Entry<WireAddress, PartitionBulkLoadState> each :
+                load.getBulkLoadStates().get(index).entrySet()) {
+            PartitionBulkLoadState state = each.getValue();
+            int percent = percent(state);
+            sum += percent;
+            String node = Wire.hostPort(each.getKey()).toString();
+            String note = notes.remove(node);
+            replicas.add(Map.of("node", node, "percent", percent, "note", note == null ? "" : note));
+        }
+        // A learner, or a replica that has not reported yet, has no percentage.
+        notes.forEach((node, note) -> replicas.add(Map.of("node", node, "note", note)));
+        replicas.sort(Comparator.comparing(replica -> String.valueOf(replica.get("node"))));
+        int percent = sum / Math.max(1, Math.max(replicas.size(), load.getMaxReplicaCount()));
+        return new Part(
+                index, word(load.getPartitionsStatus().get(index)), percent, String.join(", ", waits), replicas);
+    }
+
+    private static int percent(PartitionBulkLoadState state) {
+        if (state.isSetIngestStatus()) {
+            return state.getIngestStatus() == IngestionStatus.IS_SUCCEED ? 100 : 0;
+        }
+        return state.isSetIsCleanedUp() ? (state.isIsCleanedUp() ? 100 : 0) : state.getDownloadProgress();
+    }
+
+    static Map<String, Object> of(BackupItem save) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        boolean running = save.getEndTimeMs() == 0;
+        boolean paused = save.isPaused();
+        String message = save.getMessage() == null ? "" : save.getMessage();
+        fields.put("running", running);
+        boolean failed = save.isIsBackupFailed() && !save.isCanceled();
+        String result = failed ? "failed" : save.isIsBackupFailed() ? "canceled" : "succeeded";
+        fields.put("state", running ? (paused ? "paused" : "writing") : result);
+        fields.put("failed", failed);
+        fields.put("endedMs", save.getEndTimeMs());
+        fields.put("percent", percent(save.getRows(), save.getRowsTotal()));
+        fields.put("rows", save.getRows());
+        fields.put("message", message);
+        fields.put("actions", running ? List.of(paused ? "resume" : "pause", "cancel") : List.of());
+        if (running) {
+            addTransfer(
+                    fields,
+                    save.getBytes(),
+                    0,
+                    save.getBytesPerSecond(),
+                    save.isSetSecondsLeft() ? save.getSecondsLeft() : null);
+        }
+        List<Part> parts = new ArrayList<>();
+        List<BackupPartition> partitions = save.getPartitions() == null ? List.of() : save.getPartitions();
+        for (int index = 0; running && index < partitions.size(); index++) {
+            BackupPartition partition = partitions.get(index);
+            boolean done = partition.getState().equals("done");
+            int percent = done ? 100 : percent(partition.getRows(), partition.getRowsTotal());
+            String waits =
+                    partition.getWaitsFor() == null || partition.getWaitsFor().isEmpty()
+                            ? partition.getMessage()
+                            : "waits for " + partition.getWaitsFor();
+            List<Map<String, Object>> writer = partition.getWriter().isEmpty()
+                    ? List.of()
+                    : List.of(Map.of("node", partition.getWriter(), "percent", percent, "note", ""));
+            parts.add(new Part(index, partition.getState(), percent, waits, writer));
+        }
+        addParts(fields, parts);
+        return fields;
+    }
+
+    private static void addTransfer(
+            Map<String, Object> fields, long done, long total, long perSecond, @Nullable Long secondsLeft) {
+        fields.put("bytesDone", done);
+        fields.put("bytesTotal", total);
+        fields.put("bytesPerSecond", perSecond);
+        if (secondsLeft != null) {
+            fields.put("secondsLeft", secondsLeft);
+        }
+    }
+
+    private static void addParts(Map<String, Object> fields, List<Part> parts) {
+        List<Part> shown = parts.stream()
+                .sorted(Comparator.comparingInt(Part::percent))
+                .limit(PARTITIONS_MAX)
+                .sorted(Comparator.comparingInt(Part::index))
+                .toList();
+        fields.put("partitions", shown.stream().map(Part::fields).toList());
+        fields.put("morePartitions", parts.size() - shown.size());
+    }
+
+    private static int percent(long done, long total) {
+        return total <= 0 ? 0 : (int) Math.min(100, 100.0 * done / total);
+    }
+
+    private static String word(BulkLoadStatus status) {
+        return switch (status) {
+            case BLS_INVALID -> "none";
+            case BLS_DOWNLOADING -> "downloading";
+            case BLS_DOWNLOADED -> "staged";
+            case BLS_INGESTING -> "publishing";
+            case BLS_SUCCEED -> "succeeded";
+            case BLS_FAILED -> "failed";
+            case BLS_PAUSING -> "pausing";
+            case BLS_PAUSED -> "paused";
+            case BLS_CANCELED -> "canceled";
+        };
+    }
+}

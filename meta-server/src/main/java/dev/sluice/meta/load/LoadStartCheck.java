@@ -1,0 +1,215 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.LoadCommandResult;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.RestoreEnvs;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Validates a request to start a load. The order of the checks and the error messages follow the client protocol; details are appended to
+ * the messages where available.
+ */
+final class LoadStartCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(LoadStartCheck.class);
+    private static final String ALLOW_BEHIND_ENV = "rocksdb.allow_ingest_behind";
+    private static final String VALUE_VERSION_ENV = "value_version";
+
+    private final StartBulkLoadRequest request;
+    private final App app;
+    private final LoadMode mode;
+    private final int priority;
+
+    private LoadStartCheck(StartBulkLoadRequest request, App app, LoadMode mode, int priority) {
+        this.request = request;
+        this.app = app;
+        this.mode = mode;
+        this.priority = priority;
+    }
+
+    /** The rejection of a start request. */
+    static final class Refusal extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private final ErrorCode code;
+
+        Refusal(ErrorCode code, String hint) {
+            super(hint);
+            this.code = code;
+        }
+
+        ErrorCode code() {
+            return code;
+        }
+    }
+
+    /** The checks that need only the meta state: the app exists, has no load in progress, and allows the mode. */
+    static LoadStartCheck of(MetaState state, StartBulkLoadRequest request) throws Refusal {
+        App app = state.findApp(request.getAppName()).orElse(null);
+        if (app == null) {
+            throw new Refusal(ErrorCode.ERR_APP_NOT_EXIST, "app not existed is ");
+        }
+        AppLoad last = state.loads().find(app.id()).orElse(null);
+        LoadCommandResult refusal = last == null ? null : last.refuseStart(app.name());
+        if (refusal != null) {
+            throw new Refusal(refusal.code(), refusal.hint());
+        }
+        if (state.findSave(app.id()).filter(CheckpointRun::isUnderWay).isPresent()) {
+            throw new Refusal(
+                    ErrorCode.ERR_BUSY,
+                    "a checkpoint of app '" + app.name()
+                            + "' is being written, and would have the new rows in some partitions"
+                            + " only: wait for its end (query_checkpoint), or cancel it");
+        }
+        LoadMode mode = mode(request);
+        if (mode == LoadMode.BEHIND && !"true".equals(app.envs().get(ALLOW_BEHIND_ENV))) {
+            throw new Refusal(ErrorCode.ERR_INCONSISTENT_STATE, "inconsistent ingestion behind option");
+        }
+        String valueVersion = Integer.toString(BulkLoadInfo.VALUE_VERSION);
+        String appVersion = app.envs().getOrDefault(VALUE_VERSION_ENV, valueVersion);
+        if (!appVersion.equals(valueVersion)) {
+            throw new Refusal(
+                    ErrorCode.ERR_INCONSISTENT_STATE,
+                    "app " + app.name() + " keeps values of version " + appVersion + ", file sets have version "
+                            + valueVersion);
+        }
+        if (mode == LoadMode.ROLLBACK && RestoreEnvs.isUnderWay(app.envs())) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_STATE,
+                    "the restore of app '" + app.name()
+                            + "' has not finished, so there is nothing to roll back to: run restore_app again, or drop the app");
+        }
+        if (mode == LoadMode.ROLLBACK && request.isDryRun()) {
+            throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "a rollback has nothing to try: it fetches nothing");
+        }
+        return new LoadStartCheck(request, app, mode, priority(request));
+    }
+
+    App app() {
+        return app;
+    }
+
+    /** True if nothing is to be committed. */
+    boolean isDryRun() {
+        return request.isDryRun();
+    }
+
+    /** True for a rollback, which reads no files. */
+    boolean isRollback() {
+        return mode == LoadMode.ROLLBACK;
+    }
+
+    /** The store name as given by the client, not yet validated. */
+    String store() {
+        return String.valueOf(request.getFileProviderType());
+    }
+
+    /** Repeats the checks against {@code state} and returns the plan of the load. */
+    LoadPlan plan(MetaState state, long wallMs, LoadSource source, LoadOptions options) throws Refusal {
+        App now = of(state, request).app;
+        if (now.id() != app.id()) {
+            throw new Refusal(ErrorCode.ERR_APP_NOT_EXIST, "app not existed is ");
+        }
+        if (state.isGivenUp(source)) {
+            throw new Refusal(
+                    ErrorCode.ERR_OBJECT_NOT_FOUND,
+                    "checkpoint " + source.cluster() + " is being deleted: load one that `checkpoints` lists as good");
+        }
+        return new LoadPlan(
+                state.loads().nextTick(wallMs),
+                app.id(),
+                source,
+                mode.getValue(),
+                request.getRollbackTo(),
+                options.verify(),
+                Math.min(options.minReplicaCount(), now.maxReplicaCount()),
+                priority,
+                wallMs);
+    }
+
+    /** The requested mode. Pegasus' tools set the ingest-behind flag instead. */
+    private static LoadMode mode(StartBulkLoadRequest request) throws Refusal {
+        LoadMode mode = request.isSetMode()
+                ? LoadMode.findByValue(request.getMode())
+                : request.isIngestBehind() ? LoadMode.BEHIND : LoadMode.MERGE;
+        if (mode == null) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    "mode " + request.getMode() + " is not known here, expected 0 (merge), 1 (behind) or 2 (replace)");
+        }
+        return mode;
+    }
+
+    /** The requested priority. Pegasus' tools do not set it. */
+    private static int priority(StartBulkLoadRequest request) throws Refusal {
+        int priority = request.getPriority();
+        if (priority < LoadPlan.PRIORITY_MIN || priority > LoadPlan.PRIORITY_MAX) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    "priority " + priority + ", expected " + LoadPlan.PRIORITY_MIN + " to " + LoadPlan.PRIORITY_MAX);
+        }
+        return priority;
+    }
+
+    /** The checks that need the store: it exists and holds a file set that fits the app. Blocks. */
+    LoadSource findSource(BlockStores stores) throws Refusal {
+        BlockStore store;
+        try {
+            store = stores.require(request.getFileProviderType());
+        } catch (SourceException e) {
+            LOG.info("start of a load of app '{}': {}", app.name(), e.getMessage());
+            throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, e.reason() + ", in the settings of the meta servers");
+        }
+        FileSetLocation location;
+        try {
+            location =
+                    FileSetLocation.parse(request.getRemoteRootPath(), request.getClusterName(), request.getAppName());
+        } catch (SourceException e) {
+            throw refusal(app, ErrorCode.ERR_FILE_OPERATION_FAILED, "file_provider error", e);
+        }
+        BulkLoadInfo info = readInfo(store, location, app);
+        try {
+            info.requireFits(location.infoPath(), app.id(), app.partitionCount());
+        } catch (SourceException e) {
+            throw refusal(app, ErrorCode.ERR_INCONSISTENT_STATE, "app_id or partition_count is inconsistent", e);
+        }
+        return new LoadSource(request.getFileProviderType(), location.root(), location.cluster(), location.app());
+    }
+
+    private static BulkLoadInfo readInfo(BlockStore store, FileSetLocation location, App app) throws Refusal {
+        try {
+            return new FileSetSource(store, location).readInfo();
+        } catch (SourceException e) {
+            if (e.code() == ErrorCode.ERR_CORRUPTION) {
+                throw refusal(app, ErrorCode.ERR_CORRUPTION, "bulk_load_info damaged", e);
+            }
+            boolean missing = e.code() == ErrorCode.ERR_OBJECT_NOT_FOUND;
+            throw refusal(
+                    app,
+                    missing ? ErrorCode.ERR_OBJECT_NOT_FOUND : ErrorCode.ERR_FS_INTERNAL,
+                    "read bulk_load_info failed at " + store.describe(location.infoPath()),
+                    e);
+        }
+    }
+
+    private static Refusal refusal(App app, ErrorCode code, String words, @Nullable Exception cause) {
+        String reason = cause == null ? "" : ": " + cause.getMessage();
+        LOG.info("start of a load of app '{}': {}{}", app.name(), words, reason);
+        return new Refusal(code, words + reason);
+    }
+}

@@ -1,0 +1,259 @@
+package dev.sluice.meta.members;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.ThreadEventLoop;
+import dev.sluice.meta.journal.GroupMembership;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Joins a meta server to its group at startup. A server that has a journal, or is alone in its server list, opens the journal at once. Any
+ * other server polls its list to learn whether to found a new group or join an existing one, and then opens a journal. It keeps requesting
+ * membership until it is a member.
+ */
+public final class GroupJoiner implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupJoiner.class);
+    private static final long ASK_SOON_MS = 50;
+    private static final long ASK_MS = 500;
+    /** For this long after startup, the server polls quickly and does not log what it is waiting for. */
+    private static final long SOON_MS = 5_000;
+
+    private static final String NO_LEADER =
+            "none of %s knows a leader of the meta group: more than half of its members have to run";
+
+    private final HostPort self;
+    private final List<HostPort> servers;
+    private final GroupMembership members;
+    private final PeerCommandClient others;
+    private final Runnable openJournal;
+    private final Consumer<Throwable> onFatal;
+    private final ThreadEventLoop loop;
+    private final long startedMs;
+    private final Set<HostPort> asked = new HashSet<>();
+    /** Group members that are missing from this server's list. */
+    private final Set<HostPort> told = new TreeSet<>();
+
+    private long leaderSeenMs;
+    private String noted = "";
+    /** The name of the existing group, once a server that knows its leader has reported it. */
+    private String group = "";
+    /** Non-null until it is known whether a group exists. */
+    private @Nullable GroupDiscovery newcomer;
+
+    /**
+     * Creates the joiner, which does nothing until it is started.
+     * @param servers the configured server list, including this server
+     * @param openJournal called once
+     * @param onFatal receives the error if the journal cannot be opened
+     */
+    public GroupJoiner(
+            HostPort self,
+            List<HostPort> servers,
+            GroupMembership members,
+            RpcClient rpc,
+            Runnable openJournal,
+            Consumer<Throwable> onFatal) {
+        this.self = self;
+        this.servers = List.copyOf(servers);
+        this.members = members;
+        this.others = new PeerCommandClient(rpc);
+        this.openJournal = openJournal;
+        this.onFatal = onFatal;
+        this.loop = new ThreadEventLoop("meta-" + self.port() + "-entry");
+        this.startedMs = loop.nowMs();
+        this.leaderSeenMs = startedMs;
+    }
+
+    /** Opens the journal if the group is known. Otherwise starts discovering the group in the background. */
+    public void start() {
+        if (members.hasJournal() || servers.size() == 1) {
+            openJournal.run();
+        } else {
+            synchronized (this) {
+                newcomer = new GroupDiscovery(self, servers);
+            }
+        }
+        loop.execute(this::ask);
+    }
+
+    /** Notes that another server, with the given server list, has no journal. Returns true if this server has none either. */
+    synchronized boolean onNewcomer(HostPort server, List<HostPort> itsServers) {
+        GroupDiscovery undecided = newcomer;
+        if (undecided == null) {
+            return false;
+        }
+        undecided.onWithout(server, itsServers, loop.nowMs());
+        loop.execute(this::decide);
+        return true;
+    }
+
+    List<HostPort> servers() {
+        return servers;
+    }
+
+    /**
+     * Returns the group's members if its leader does not list this server, although this server has a journal. Blocks briefly for the other
+     * servers' replies.
+     */
+    public Optional<List<HostPort>> findGroupWithoutThis() {
+        String id = members.self().id();
+        Set<HostPort> asked = new TreeSet<>(servers);
+        asked.addAll(members.addresses());
+        asked.remove(self);
+        List<CompletableFuture<List<HostPort>>> answers = asked.stream()
+                .map(server -> others.ask(server, MemberCommands.MEMBERS, List.of())
+                        .handle((answer, failure) ->
+                                answer == null ? List.<HostPort>of() : groupWithout(id, answer, server)))
+                .toList();
+        return answers.stream()
+                .map(CompletableFuture::join)
+                // If the address is still listed, this server lost its journal and is being readmitted.
+                .filter(group -> !group.isEmpty() && !group.contains(self))
+                .findFirst();
+    }
+
+    /** The members listed in the leader's reply; empty if they include {@code id} or the reply is not from the leader. */
+    static List<HostPort> groupWithout(String id, JsonNode answer, HostPort server) {
+        List<HostPort> group = new ArrayList<>();
+        boolean leads = false;
+        for (JsonNode member : answer.path(MemberCommands.ALL)) {
+            HostPort address =
+                    HostPort.parse(member.path(MemberCommands.ADDRESS).asText());
+            if (member.path(MemberCommands.ID).asText().equals(id)) {
+                return List.of();
+            }
+            leads |= address.equals(server)
+                    && member.path(MemberCommands.ROLE).asText().equals(MemberCommands.LEADER);
+            group.add(address);
+        }
+        return leads ? group : List.of();
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+
+    private void ask() {
+        boolean undecided = isUndecided();
+        if (!undecided && members.isIn()) {
+            LOG.info("{} is in the meta group {}", self, members.addresses());
+            loop.close();
+            return;
+        }
+        List<String> words = MemberCommands.join(members.self(), servers, FormatVersions.NEWEST, undecided);
+        Set<HostPort> all = new TreeSet<>(servers);
+        all.addAll(told);
+        for (HostPort server : all) {
+            if (!server.equals(self) && asked.add(server)) {
+                var unused = others.ask(server, MemberCommands.JOIN, words)
+                        .whenComplete((answer, failure) -> loop.execute(() -> {
+                            asked.remove(server);
+                            onAnswer(server, answer, failure);
+                        }));
+            }
+        }
+        if (!undecided && loop.nowMs() - leaderSeenMs > SOON_MS) {
+            note(NO_LEADER.formatted(servers));
+        }
+        loop.schedule(isNew() ? ASK_SOON_MS : ASK_MS, this::ask);
+    }
+
+    private void onAnswer(HostPort server, @Nullable JsonNode answer, @Nullable Throwable failure) {
+        if (answer != null) {
+            answer.path(MemberCommands.ALL).forEach(member -> told.add(HostPort.parse(member.asText())));
+        }
+        if (isUndecided()) {
+            hear(server, answer, failure);
+            decide();
+        } else if (answer != null && answer.path(MemberCommands.LEADS).asBoolean()) {
+            leaderSeenMs = loop.nowMs();
+            String text = answer.path(MemberCommands.TEXT).asText();
+            if (!text.isEmpty()) {
+                note(server + " says: " + text);
+            }
+        }
+    }
+
+    private synchronized void hear(HostPort server, @Nullable JsonNode answer, @Nullable Throwable failure) {
+        GroupDiscovery undecided = newcomer;
+        if (undecided == null) {
+            return;
+        }
+        if (answer == null) {
+            undecided.onSilent(server, failure == null ? "no answer" : String.valueOf(failure.getMessage()));
+        } else if (answer.path(MemberCommands.JOURNAL).asBoolean()) {
+            undecided.onGroup(server, loop.nowMs());
+            String name = answer.path(MemberCommands.GROUP).asText();
+            group = name.isEmpty() ? group : name;
+        } else if (!answer.has(MemberCommands.SERVERS)) {
+            undecided.onSilent(server, "it is just starting");
+        } else {
+            undecided.onWithout(
+                    server,
+                    MemberCommands.servers(answer.path(MemberCommands.SERVERS).asText()),
+                    loop.nowMs());
+        }
+    }
+
+    private void decide() {
+        boolean enters;
+        synchronized (this) {
+            GroupDiscovery undecided = newcomer;
+            if (undecided == null) {
+                return;
+            }
+            GroupDiscovery.Step step = undecided.next(loop.nowMs());
+            if (step instanceof GroupDiscovery.Step.Wait wait) {
+                note(wait.reason());
+                return;
+            }
+            enters = step instanceof GroupDiscovery.Step.Enter;
+            if (enters && group.isEmpty()) {
+                note(NO_LEADER.formatted(servers));
+                return;
+            }
+            newcomer = null;
+        }
+        try {
+            if (enters) {
+                members.prepareFor(group);
+                LOG.info("There is a meta group: {}, which has no journal, asks to be taken in", self);
+            } else {
+                LOG.info("None of {} has a journal: they begin a meta group", servers);
+            }
+            openJournal.run();
+            leaderSeenMs = loop.nowMs();
+        } catch (IOException | RuntimeException e) {
+            onFatal.accept(e);
+        }
+    }
+
+    private synchronized boolean isUndecided() {
+        return newcomer != null;
+    }
+
+    private boolean isNew() {
+        return loop.nowMs() - startedMs < SOON_MS;
+    }
+
+    private void note(String now) {
+        if (!isNew() && !now.equals(noted)) {
+            noted = now;
+            LOG.warn("{} is in no meta group yet: {}", self, now);
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package dev.sluice.meta.members;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.journal.GroupMembership;
+import dev.sluice.meta.journal.GroupMembership.Member;
+import dev.sluice.meta.journal.Journal;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that this member's group has been replaced. After a group loses its quorum, a survivor may found a new group. The abandoned
+ * members could later restart with their old data and elect a second leader.
+ *
+ * <p>A member therefore asks the others for their group: before it leads (only those not seen yet), and periodically while a member is
+ * silent or there is no leader. It waits at most one RPC timeout, and never for a member seen in the group since this process started,
+ * because a member that has only just failed cannot have replaced the group earlier.
+ */
+public final class GroupReplacementDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupReplacementDetector.class);
+    private static final long ASK_MS = 5_000;
+
+    private final EventLoop loop;
+    private final HostPort self;
+    private final Others others;
+    private final long silentMsMax;
+    private final Consumer<List<HostPort>> onReplaced;
+    /** The members seen in this group since the process started. */
+    private final Set<HostPort> seen = new HashSet<>();
+
+    private boolean replaced;
+
+    /** This member's view of the others. */
+    interface Others {
+        /** The group of this member. */
+        GroupIdentity own();
+
+        /** All members, including this one; empty until there is a journal. */
+        List<Member> members();
+
+        /** Asks a server for its group. Fails on timeout. */
+        CompletableFuture<GroupIdentity> ask(HostPort server);
+    }
+
+    /**
+     * @param loop the loop on which the state is replayed
+     * @param silentMsMax a member that is silent for longer triggers polling
+     * @param onReplaced called once, on the loop, with the members of the replacing group
+     */
+    GroupReplacementDetector(
+            EventLoop loop, HostPort self, Others others, long silentMsMax, Consumer<List<HostPort>> onReplaced) {
+        this.loop = loop;
+        this.self = self;
+        this.others = others;
+        this.silentMsMax = silentMsMax;
+        this.onReplaced = onReplaced;
+    }
+
+    /**
+     * Creates a watch that queries the other servers by RPC.
+     *
+     * @param cluster the cluster id in the replayed state
+     */
+    public static GroupReplacementDetector of(
+            EventLoop loop,
+            HostPort self,
+            GroupMembership members,
+            Supplier<String> cluster,
+            RpcClient rpc,
+            long silentMsMax,
+            Consumer<List<HostPort>> onReplaced) {
+        return new GroupReplacementDetector(
+                loop, self, new OverRpc(members, cluster, new PeerCommandClient(rpc)), silentMsMax, onReplaced);
+    }
+
+    /** Wraps a journal so that leadership is announced only after the replacement check. */
+    public Journal guard(Journal journal) {
+        return new GuardedJournal(journal, lead -> loop.execute(() -> beforeLeading(lead)));
+    }
+
+    /** Starts the periodic check. */
+    public void start() {
+        loop.execute(this::askNowAndThen);
+    }
+
+    /** Runs {@code lead} on the loop, unless the group turns out to have been replaced. */
+    void beforeLeading(Runnable lead) {
+        Set<HostPort> unseen = unseen();
+        if (unseen.isEmpty()) {
+            lead.run();
+            return;
+        }
+        long startMs = loop.nowMs();
+        CompletableFuture<?>[] answers = unseen.stream().map(this::ask).toArray(CompletableFuture<?>[]::new);
+        var unused = CompletableFuture.allOf(answers)
+                .whenComplete((nothing, failure) -> loop.execute(() -> {
+                    if (!replaced) {
+                        LOG.info("{} ms to ask {} which meta group they are in", loop.nowMs() - startMs, unseen);
+                        lead.run();
+                    }
+                }));
+    }
+
+    private void askNowAndThen() {
+        if (replaced) {
+            return;
+        }
+        // Reschedule first, so that an exception below does not end the polling.
+        loop.schedule(ASK_MS, this::askNowAndThen);
+        try {
+            for (HostPort server : isWhole(others.members(), silentMsMax) ? unseen() : all()) {
+                var unused = ask(server);
+            }
+        } catch (IllegalStateException e) {
+            LOG.info("The others are not asked which group they are in until the journal is open: {}", e.getMessage());
+        }
+    }
+
+    /** The other members of the group. */
+    private Set<HostPort> all() {
+        Set<HostPort> all = new TreeSet<>();
+        others.members().forEach(member -> all.add(member.clients()));
+        all.remove(self);
+        return all;
+    }
+
+    /** The members not seen yet. This member's leader or followers are evidently in the group and need not be asked. */
+    private Set<HostPort> unseen() {
+        for (Member member : others.members()) {
+            // Halved, because a follower that never responded starts with that much silence under a new leader.
+            if (member.leads() || MembershipChanges.isAlive(member, silentMsMax / 2)) {
+                seen.add(member.clients());
+            }
+        }
+        Set<HostPort> unseen = all();
+        unseen.removeAll(seen);
+        return unseen;
+    }
+
+    /** Never fails. Completes after the reply has been queued on the loop. */
+    private CompletableFuture<?> ask(HostPort server) {
+        return others.ask(server)
+                .thenAccept(group -> loop.execute(() -> hear(server, group)))
+                .exceptionally(silent -> null);
+    }
+
+    private void hear(HostPort server, GroupIdentity theirs) {
+        GroupIdentity own = others.own();
+        if (theirs.name().equals(own.name())) {
+            seen.add(server);
+        } else if (!replaced && theirs.hasReplaced(own)) {
+            replaced = true;
+            onReplaced.accept(theirs.members().isEmpty() ? List.of(server) : theirs.members());
+        }
+    }
+
+    /** True if this member follows a leader, or leads and is in contact with all members. */
+    static boolean isWhole(Collection<Member> members, long silentMsMax) {
+        Optional<Member> leader = members.stream().filter(Member::leads).findFirst();
+        // Only the leader tracks silence, and it reports 0 for itself.
+        boolean leadsItself = leader.isPresent() && leader.get().silentMs() == 0;
+        return leader.isPresent()
+                && (!leadsItself
+                        || members.stream().allMatch(member -> MembershipChanges.isAlive(member, silentMsMax)));
+    }
+
+    private record OverRpc(GroupMembership group, Supplier<String> cluster, PeerCommandClient servers)
+            implements Others {
+        @Override
+        public GroupIdentity own() {
+            return GroupIdentity.of(group, cluster.get());
+        }
+
+        @Override
+        public List<Member> members() {
+            return group.all();
+        }
+
+        @Override
+        public CompletableFuture<GroupIdentity> ask(HostPort server) {
+            return servers.ask(server, MemberCommands.MEMBERS, List.of()).thenApply(GroupIdentity::from);
+        }
+    }
+}

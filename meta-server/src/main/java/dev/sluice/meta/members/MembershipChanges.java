@@ -1,0 +1,198 @@
+package dev.sluice.meta.members;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.Clock;
+import dev.sluice.meta.journal.GroupMembership;
+import dev.sluice.meta.journal.GroupMembership.Member;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes the membership of the meta group on the leader, one change at a time. Thread-safe.
+ *
+ * <p>No method blocks. A caller repeats its request until the reply is {@code DONE}. Requests are idempotent, so this also works across a
+ * failover.
+ */
+final class MembershipChanges {
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipChanges.class);
+    /** How long a join request stays valid. A joining server repeats it much more often. */
+    private static final long ASKING_MS = 5_000;
+
+    private final Clock clock;
+    private final GroupMembership members;
+    private final BooleanSupplier leads;
+    private final long silentMsMax;
+    private final Map<HostPort, Asking> asking = new TreeMap<>();
+    private @Nullable Change change;
+
+    private record Asking(Member server, long atMs) {}
+
+    private record Change(String what, CompletableFuture<Void> done) {}
+
+    /** The status of a requested change. */
+    enum State {
+        DONE,
+        /** The caller should repeat the request. */
+        UNDER_WAY,
+        /** The request was rejected and nothing was changed. */
+        REFUSED
+    }
+
+    /** The status of a change, with a message for the operator. */
+    record Answer(State state, String text) {}
+
+    /**
+     * @param leads whether this server leads the group
+     * @param silentMsMax a member that is silent for longer is considered dead
+     */
+    MembershipChanges(Clock clock, GroupMembership members, BooleanSupplier leads, long silentMsMax) {
+        this.clock = clock;
+        this.members = members;
+        this.leads = leads;
+        this.silentMsMax = silentMsMax;
+    }
+
+    boolean leads() {
+        return leads.getAsBoolean();
+    }
+
+    /** Handles a join request. A member that has lost its disk automatically replaces its old identity. */
+    synchronized Answer onAsked(Member server) {
+        if (!leads()) {
+            return notLeading();
+        }
+        asking.values().removeIf(each -> clock.nowMs() - each.atMs() > ASKING_MS);
+        asking.put(server.clients(), new Asking(server, clock.nowMs()));
+        Optional<Member> before = find(server.clients());
+        if (before.isEmpty()) {
+            return new Answer(
+                    State.REFUSED,
+                    "it is not in the meta group " + members.addresses() + ": 'meta_member_add " + server.clients()
+                            + "' in the shell takes it in");
+        }
+        if (before.get().id().equals(server.id())) {
+            return new Answer(State.DONE, "it is in the meta group");
+        }
+        String what = "take " + server.clients() + " in again, which comes without its journal";
+        return goOn(what).orElseGet(() -> begin(what, members.add(server, before)));
+    }
+
+    /** Adds a server once it has sent a join request. */
+    synchronized Answer add(HostPort server) {
+        String what = "add " + server;
+        Optional<Answer> known = leads() ? goOn(what) : Optional.of(notLeading());
+        if (known.isPresent()) {
+            return known.get();
+        }
+        if (find(server).isPresent()) {
+            return new Answer(State.DONE, server + " is in the meta group " + members.addresses());
+        }
+        Asking asks = asking.get(server);
+        if (asks == null || clock.nowMs() - asks.atMs() > ASKING_MS) {
+            return new Answer(
+                    State.UNDER_WAY,
+                    server
+                            + " does not ask to be taken in: start it with an empty data_dir, and a server_list that names "
+                            + "itself and " + members.addresses());
+        }
+        return begin(what, members.add(asks.server(), Optional.empty()));
+    }
+
+    /** Removes a server. If it is the leader, leadership is transferred first. */
+    synchronized Answer remove(HostPort server) {
+        String what = "remove " + server;
+        Optional<Answer> known = leads() ? goOn(what) : Optional.of(notLeading());
+        if (known.isPresent()) {
+            return known.get();
+        }
+        List<Member> all = members.all();
+        Optional<Member> found = find(server);
+        if (found.isEmpty()) {
+            return new Answer(State.DONE, server + " is not in the meta group " + members.addresses());
+        }
+        Optional<String> refusal = refusal(all, found.get(), silentMsMax);
+        if (refusal.isPresent()) {
+            return new Answer(State.REFUSED, refusal.get());
+        }
+        return begin(what, found.get().leads() ? members.handOverTo(successor(all)) : members.remove(found.get()));
+    }
+
+    /** Why the member cannot be removed; empty if the remaining members have a live quorum. */
+    static Optional<String> refusal(List<Member> all, Member leaving, long silentMsMax) {
+        List<Member> rest =
+                all.stream().filter(member -> !member.equals(leaving)).toList();
+        if (rest.isEmpty()) {
+            return Optional.of(leaving.clients() + " is the only one in the meta group: add another first");
+        }
+        List<HostPort> dead = rest.stream()
+                .filter(member -> !isAlive(member, silentMsMax))
+                .map(Member::clients)
+                .toList();
+        int needed = rest.size() / 2 + 1;
+        return rest.size() - dead.size() >= needed
+                ? Optional.empty()
+                : Optional.of("without " + leaving.clients() + " the meta group would stand still: " + dead
+                        + " did not answer lately, and " + needed + " of the " + rest.size()
+                        + " others are needed. Start them, or remove them first");
+    }
+
+    /** The follower with the longest journal. */
+    static Member successor(List<Member> all) {
+        return all.stream()
+                .filter(member -> !member.leads())
+                .max(Comparator.comparing(Member::index))
+                .orElseThrow();
+    }
+
+    static boolean isAlive(Member member, long silentMsMax) {
+        return member.silentMs() >= 0 && member.silentMs() <= silentMsMax;
+    }
+
+    private Optional<Member> find(HostPort server) {
+        return members.all().stream()
+                .filter(member -> member.clients().equals(server))
+                .findFirst();
+    }
+
+    private Answer notLeading() {
+        return new Answer(State.UNDER_WAY, members.self().clients() + " does not lead the meta group");
+    }
+
+    private Answer begin(String what, CompletableFuture<Void> done) {
+        LOG.info("Meta group {}: {}", members.addresses(), what);
+        change = new Change(what, done);
+        var unused = done.whenComplete((nothing, failure) -> {
+            if (failure == null) {
+                LOG.info("{}: done, the meta group is {}", what, members.addresses());
+            } else {
+                LOG.warn("{}: not done", what, failure);
+            }
+        });
+        return new Answer(State.UNDER_WAY, what);
+    }
+
+    /** The reply dictated by the previous change, if it is still running or was this request and failed; otherwise empty. */
+    private Optional<Answer> goOn(String what) {
+        Change last = change;
+        if (last == null) {
+            return Optional.empty();
+        }
+        if (!last.done().isDone()) {
+            return Optional.of(new Answer(
+                    State.UNDER_WAY, last.what().equals(what) ? what : "waits until this is done: " + last.what()));
+        }
+        change = null;
+        Throwable failure = last.done().handle((nothing, cause) -> cause).join();
+        return failure == null || !last.what().equals(what) || GroupMembership.isPassing(failure)
+                ? Optional.empty()
+                : Optional.of(new Answer(State.REFUSED, what + " failed, nothing is changed: " + failure.getMessage()));
+    }
+}

@@ -1,0 +1,369 @@
+package dev.sluice.meta.node;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.ClockTolerance;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.Guardian;
+import dev.sluice.meta.guardian.GuardianPlan;
+import dev.sluice.meta.guardian.Move;
+import dev.sluice.meta.guardian.NodeRestartPlanner;
+import dev.sluice.meta.guardian.PendingChanges;
+import dev.sluice.meta.guardian.PrimaryElection;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.leader.ScanInterval;
+import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.AppRecord.AppExpired;
+import dev.sluice.meta.state.ClusterRecord.FunctionLevelSet;
+import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.LoadRecord;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
+import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
+import dev.sluice.wire.internal.ReplicaReport;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the guardian in response to events and commits the configurations that it plans.
+ *
+ * <p>The guardian runs inside a command, so it sees exactly the state to which its records are applied. An event triggers a check of the
+ * affected partitions only; a periodic sweep checks all of them. At most one command is in flight.
+ */
+public final class GuardianDriver implements StateListener, ReportListener {
+    private static final Logger LOG = LoggerFactory.getLogger(GuardianDriver.class);
+    /** Base interval of the sweep over all partitions; it grows with the partition count. */
+    private static final long SWEEP_INTERVAL_MS = 1000;
+    /** Maximum number of partitions per plan, so that their configurations fit into one journal entry. */
+    static final int PARTITIONS_MAX = 5_000;
+    /** Retry delay after a plan could not be committed. */
+    private static final long RETRY_MS = 100;
+
+    private final EventLoop loop;
+    private final MetaLeader leader;
+    private final NodeRegistry registry;
+    private final Supplier<Guardian> guardians;
+    private final MassFailureFreeze freeze;
+    private final MovesInProgress moves;
+    private final Set<Gpid> due = new LinkedHashSet<>();
+    private final Map<Gpid, String> waiting = new TreeMap<>();
+    private final Map<Gpid, Map<HostPort, Long>> keptUntilMs = new TreeMap<>();
+    private boolean leading;
+    private boolean planned;
+    private boolean underWay;
+    private boolean isFreezed;
+    private EventLoop.@Nullable Timer sweep;
+
+    /** Creates the driver. {@code guardians} is called for each plan, so that option changes take effect. */
+    public GuardianDriver(
+            EventLoop loop,
+            MetaLeader leader,
+            NodeRegistry registry,
+            Supplier<Guardian> guardians,
+            MassFailureFreeze freeze,
+            Supplier<BalanceOptions> balancing) {
+        this.moves = new MovesInProgress(loop, balancing);
+        this.loop = loop;
+        this.leader = leader;
+        this.registry = registry;
+        this.guardians = guardians;
+        this.freeze = freeze;
+    }
+
+    /** What each unhealthy partition is waiting for. Must be called on the event loop. */
+    public Map<Gpid, String> waiting() {
+        return waiting;
+    }
+
+    /** The former members that may return to a partition, and until when each is not replaced. Must be called on the event loop. */
+    public Map<HostPort, Long> keptUntilMs(Gpid gpid) {
+        return keptUntilMs.getOrDefault(gpid, Map.of());
+    }
+
+    /** The moves in progress. Thread-safe. */
+    public Map<Gpid, Move> moves() {
+        return moves.seen();
+    }
+
+    /** Starts a move proposed by an operator, on the event loop. Returns false if the partition has one or this server does not lead. */
+    public boolean begin(Gpid gpid, Move move) {
+        boolean began = leading && moves.begin(gpid, move);
+        if (began) {
+            look(gpid);
+        }
+        return began;
+    }
+
+    /** Schedules a check of a partition. Must be called on the event loop. */
+    public void look(Gpid gpid) {
+        due.add(gpid);
+        planSoon();
+    }
+
+    @Override
+    public void onLeading(long term, MetaState state) {
+        leading = true;
+        underWay = false;
+        isFreezed = false;
+        waiting.clear();
+        keptUntilMs.clear();
+        moves.clear();
+        moves.pauses().onLeading(state, loop.nowMs());
+        sweep();
+    }
+
+    @Override
+    public void onLeadershipLost() {
+        leading = false;
+        due.clear();
+        waiting.clear();
+        keptUntilMs.clear();
+        moves.clear();
+        if (sweep != null) {
+            sweep.cancel();
+        }
+    }
+
+    @Override
+    public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
+        if (!leading) {
+            return;
+        }
+        Set<Gpid> touched = TouchedPartitions.of(before, after, records);
+        touched.stream().filter(gpid -> after.findPartition(gpid).isEmpty()).forEach(this::forget);
+        due.addAll(touched);
+        for (MetaRecord record : records) {
+            if (record instanceof FunctionLevelSet set) {
+                if (!set.level().balances()) {
+                    moves.clear();
+                }
+                lookAtAll();
+            } else if (record instanceof NodeRegistered) {
+                lookAtAll();
+            } else if (record instanceof LoadRecord load) {
+                moves.pauses().onChange(after, load.appId(), loop.nowMs());
+            } else if (record instanceof PartitionsConfigured configured) {
+                configured.configurations().forEach(next -> log(before, next));
+            } else if (record instanceof PartitionsSuspended suspended) {
+                suspended
+                        .suspensions()
+                        .forEach(each -> LOG.warn(
+                                "{}: suspended until a primary can be elected from {}; see 'ls -d'",
+                                each.gpid(),
+                                each.voters()));
+            }
+        }
+        if (!due.isEmpty()) {
+            planSoon();
+        }
+    }
+
+    @Override
+    public void onReport(HostPort node, long incarnation, ReplicaReport report) {
+        moves.pauses().onReport(report, loop.nowMs());
+        if (report.isSetLearners() && !report.getLearners().isEmpty()) {
+            // Whether a learner may become a member also depends on the load.
+            look(Wire.gpid(report.getGpid()));
+        }
+    }
+
+    @Override
+    public void onReplicaChanged(HostPort node, Gpid gpid) {
+        look(gpid);
+    }
+
+    @Override
+    public void onStandingChanged(HostPort node) {
+        if (leading) {
+            lookAtAll();
+        }
+    }
+
+    private void lookAtAll() {
+        leader.state().partitions().forEach(partition -> due.add(partition.gpid()));
+        planSoon();
+    }
+
+    private void sweep() {
+        if (leading) {
+            noteFreeze();
+            lookAtAll();
+            expireApps();
+            balance();
+            sweep = loop.schedule(sweepPauseMs(), this::sweep);
+        }
+    }
+
+    private long sweepPauseMs() {
+        return ScanInterval.pauseMs(
+                SWEEP_INTERVAL_MS, leader.state().partitions().size());
+    }
+
+    private void noteFreeze() {
+        if (freeze.isOn() != isFreezed) {
+            isFreezed = !isFreezed;
+            if (isFreezed) {
+                LOG.warn("Too few replica servers are alive: everything is left as it is. {}", registry.standings());
+            } else {
+                LOG.info("Enough replica servers are alive again");
+            }
+        }
+    }
+
+    /** Starts the moves that the balancer plans. */
+    private void balance() {
+        if (freeze.isOn()) {
+            return;
+        }
+        MetaState state = leader.state();
+        moves.balance(state, registry.view(state)).keySet().forEach(this::look);
+    }
+
+    private void planSoon() {
+        if (leading && !planned && !underWay) {
+            planned = true;
+            loop.execute(() -> {
+                planned = false;
+                plan();
+            });
+        }
+    }
+
+    private void plan() {
+        if (!leading || underWay) {
+            return;
+        }
+        underWay = true;
+        List<Gpid> looked = due.stream().limit(PARTITIONS_MAX).toList();
+        looked.forEach(due::remove);
+        var unused = leader.submit((state, wallMs) -> decide(state, looked)).whenComplete((plan, failure) -> {
+            underWay = false;
+            if (failure != null) {
+                LOG.debug("The guardian's plan was not recorded", failure);
+                due.addAll(looked);
+                loop.schedule(RETRY_MS, this::planSoon);
+            } else if (leading) {
+                registry.directives().setLearners(looked, plan.learners());
+                // All earlier decisions are applied by now, so no record in flight changes a primary.
+                registry.directives().setHandingOver(looked, plan.handingOver());
+                plan.movesEnded().forEach(moves::ended);
+                if (!plan.movesEnded().isEmpty()) {
+                    balance();
+                }
+                looked.forEach(this::forget);
+                waiting.putAll(plan.waiting());
+                keptUntilMs.putAll(plan.keptUntilMs());
+                lookAgain(plan.againAtMs());
+            }
+            if (!due.isEmpty()) {
+                planSoon();
+            }
+        });
+    }
+
+    private void forget(Gpid gpid) {
+        waiting.remove(gpid);
+        keptUntilMs.remove(gpid);
+    }
+
+    private Decision<GuardianPlan> decide(MetaState state, List<Gpid> looked) {
+        ClusterView before = registry.view(state);
+        List<MetaRecord> records =
+                new ArrayList<>(NodeRestartPlanner.settle(state, before, registry.minReplicaCount()));
+        records.addAll(PrimaryElection.resume(state, looked, before));
+        MetaState settled = state.replay(records);
+        if (!freeze.level(settled).repairs()) {
+            return new Decision<>(
+                    GuardianPlan.nothing(nodesOf(registry.directives().learners())), records);
+        }
+        ClusterView view = registry.view(settled);
+        GuardianPlan plan = guardians
+                .get()
+                .plan(
+                        settled,
+                        looked,
+                        view,
+                        new PendingChanges(
+                                registry.directives().learners(),
+                                moves.underWay(),
+                                registry.directives().askedToHandOver()));
+        if (!plan.configurations().isEmpty()) {
+            records.add(new PartitionsConfigured(view.wallMs(), plan.configurations()));
+        }
+        return new Decision<>(plan, records);
+    }
+
+    private static Map<Gpid, List<HostPort>> nodesOf(Map<Gpid, Map<HostPort, Long>> learners) {
+        Map<Gpid, List<HostPort>> nodes = new TreeMap<>();
+        learners.forEach((gpid, signatures) -> nodes.put(gpid, List.copyOf(signatures.keySet())));
+        return nodes;
+    }
+
+    /** Schedules a recheck only if it is due before the next sweep. Otherwise every plan would start an endless chain of timers. */
+    private void lookAgain(OptionalLong againAtMs) {
+        long inMs = againAtMs.orElse(Long.MAX_VALUE) - loop.wallMs();
+        if (inMs < sweepPauseMs()) {
+            loop.schedule(inMs, () -> {
+                if (leading) {
+                    lookAtAll();
+                }
+            });
+        }
+    }
+
+    private void expireApps() {
+        OptionalLong agreedMs = leader.clock().agreedMs();
+        for (App app : leader.state().apps()) {
+            if (findExpiry(app, agreedMs).isPresent()) {
+                var unused = leader.submit((state, wallMs) -> state.findApp(app.id())
+                        .flatMap(current -> findExpiry(current, leader.clock().agreedMs()))
+                        .map(record -> Decision.record(app.id(), record))
+                        .orElseGet(() -> Decision.reply(app.id())));
+            }
+        }
+    }
+
+    /** Expires a dropped app, or restarts its retention period if a clock that was ahead put the drop into the future. */
+    private static Optional<MetaRecord> findExpiry(App app, OptionalLong agreedMs) {
+        if (app.hasExpired(agreedMs)) {
+            return Optional.of(new AppExpired(app.id()));
+        }
+        if (app.isAvailable()
+                || agreedMs.isEmpty()
+                || !ClockTolerance.isInFuture(app.droppedSecond() * 1000, agreedMs.getAsLong())) {
+            return Optional.empty();
+        }
+        long nowSecond = agreedMs.getAsLong() / 1000;
+        return Optional.of(new AppDropped(app.id(), nowSecond, app.expireSecond() - app.droppedSecond() + nowSecond));
+    }
+
+    private static void log(MetaState before, Configuration next) {
+        Configuration old =
+                before.findPartition(next.gpid()).map(Partition::configuration).orElse(next);
+        LOG.info(
+                "{}: ballot {} -> {}, {} -> {}",
+                next.gpid(),
+                old.ballot(),
+                next.ballot(),
+                old.members(),
+                next.members());
+    }
+}

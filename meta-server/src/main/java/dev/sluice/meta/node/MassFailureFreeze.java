@@ -1,0 +1,37 @@
+package dev.sluice.meta.node;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.guardian.NodeLiveness;
+import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.MetaState;
+import java.util.Collection;
+import java.util.Map;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Suspends repair and balancing while too few replica servers are alive. A mass failure usually means a network or power outage, and
+ * re-replication would only overload the surviving servers. Thread-safe.
+ *
+ * @param standings the status of all registered nodes
+ * @param livePercentMin the cluster freezes if a smaller percentage of nodes is not dead; 0 disables the freeze
+ */
+public record MassFailureFreeze(Supplier<Map<HostPort, NodeLiveness>> standings, IntSupplier livePercentMin) {
+    /** The function level set by the operator, capped at {@code FREEZED} while too few nodes are alive. */
+    public FunctionLevel level(MetaState state) {
+        FunctionLevel set = state.functionLevel();
+        return set.compareTo(FunctionLevel.FREEZED) > 0 && isOn() ? FunctionLevel.FREEZED : set;
+    }
+
+    /** True while too few nodes are alive. */
+    boolean isOn() {
+        int percentMin = livePercentMin.getAsInt();
+        if (percentMin == 0) {
+            return false;
+        }
+        Collection<NodeLiveness> known = standings.get().values();
+        long live =
+                known.stream().filter(standing -> standing != NodeLiveness.DEAD).count();
+        return live * 100 < (long) percentMin * known.size();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.sluice.meta.node;
+
+import dev.sluice.common.Gpid;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Tracks which primaries are asked to hand over (stop serving) in one leader term.
+ *
+ * <p>Each request or cancellation gets a sequence number above all earlier ones for the partition, across terms, so a delayed directive or
+ * confirmation is never mistaken for a current one. A primary that has confirmed is replaced by a journal record. A handover is canceled
+ * only while no such record is in flight.
+ */
+final class PendingHandovers {
+    private static final int SEQUENCE_BITS = 32;
+
+    private final long first;
+    private final Map<Gpid, Said> said = new TreeMap<>();
+    private long last;
+
+    private record Said(long sequence, boolean handOver) {}
+
+    PendingHandovers(long term) {
+        first = term << SEQUENCE_BITS;
+        last = first;
+    }
+
+    long sequence(Gpid gpid) {
+        Said word = said.get(gpid);
+        return word == null ? first : word.sequence;
+    }
+
+    boolean isAsked(Gpid gpid) {
+        Said word = said.get(gpid);
+        return word != null && word.handOver;
+    }
+
+    /** Requests or cancels a handover. Returns false if nothing changed. */
+    boolean say(Gpid gpid, boolean handOver) {
+        if (isAsked(gpid) == handOver) {
+            return false;
+        }
+        said.put(gpid, new Said(++last, handOver));
+        return true;
+    }
+
+    /** The sequence numbers of the pending handover requests. */
+    Map<Gpid, Long> asked() {
+        Map<Gpid, Long> asked = new TreeMap<>();
+        said.forEach((gpid, word) -> {
+            if (word.handOver) {
+                asked.put(gpid, word.sequence);
+            }
+        });
+        return asked;
+    }
+
+    void forget(Gpid gpid) {
+        said.remove(gpid);
+    }
+}

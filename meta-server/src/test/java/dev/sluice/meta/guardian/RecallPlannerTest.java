@@ -1,0 +1,103 @@
+package dev.sluice.meta.guardian;
+
+import static dev.sluice.meta.guardian.Clusters.P;
+import static dev.sluice.meta.guardian.Clusters.configure;
+import static dev.sluice.meta.guardian.Clusters.configured;
+import static dev.sluice.meta.guardian.Clusters.n;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.guardian.ReplicaView.Role;
+import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RecallPlannerTest {
+    private MetaState state = configured(1, 1, 2, 3).replay(List.of(new AppDropped(1, 1, 100)));
+
+    @Test
+    void restartedMembersStayAndEmptyOnesLeave() {
+        Clusters cluster = new Clusters()
+                .node(1, NodeLiveness.ARRIVING)
+                .node(2, NodeLiveness.ARRIVING)
+                .node(3, NodeLiveness.SILENT);
+        cluster.onDisk(2, 5, 5);
+
+        state = state.replay(NodeRestartPlanner.settle(state, cluster.view(), 2));
+
+        assertThat(state.requirePartition(P).configuration().members()).containsExactly(n(2), n(3));
+        assertThat(state.nodes()).extracting(Node::address).containsExactly(n(1), n(2));
+    }
+
+    @Test
+    void equalCopiesReturnUnchanged() {
+        Clusters cluster =
+                new Clusters().live(1, 2, 3).onDisk(1, 5, 5).onDisk(2, 5, 5).onDisk(3, 5, 5);
+
+        assertThat(recall(cluster))
+                .isEqualTo(new RecallPlanner.Ready(state.requirePartition(P).configuration()));
+    }
+
+    @Test
+    void aPrimaryThatLostTheEndOfItsLogLeaves() {
+        Clusters cluster =
+                new Clusters().live(1, 2, 3).onDisk(1, 3, 4).onDisk(2, 4, 5).onDisk(3, 4, 5);
+
+        assertThat(members(cluster)).containsExactly(n(2), n(3));
+    }
+
+    @Test
+    void aPrimaryThatHasNotHeardOfTheDropStays() {
+        Clusters cluster = new Clusters()
+                .live(1, 2, 3)
+                .replica(1, Role.PRIMARY, 1, 2)
+                .replica(2, Role.SECONDARY, 1, 9)
+                .onDisk(3, 9, 9);
+
+        assertThat(members(cluster)).containsExactly(n(1), n(2), n(3));
+    }
+
+    @Test
+    void aSilentMemberIsAwaitedUnlessTwoCopiesAreKnown() {
+        Clusters cluster =
+                new Clusters().live(1, 2).node(3, NodeLiveness.SILENT).onDisk(1, 5, 5);
+        assertThat(recall(cluster)).isEqualTo(new RecallPlanner.Undecided(n(3)));
+
+        assertThat(members(cluster.onDisk(2, 5, 5))).containsExactly(n(1), n(2));
+    }
+
+    @Test
+    void anEmptyMemberLeavesThePartitionToDeadOnes() {
+        assertThat(members(new Clusters().live(1))).containsExactly(n(2), n(3));
+    }
+
+    @Test
+    void membersThatAnEarlierReleaseRemovedBringTheirCopiesBack() {
+        state = configure(configure(state, 2_000, 2, 3), 3_000, 3);
+        Clusters cluster = new Clusters().live(1, 3).onDisk(1, 5, 5);
+        assertThat(recall(cluster)).isEqualTo(new RecallPlanner.Blocked(n(2)));
+
+        assertThat(members(new Clusters().live(1, 2, 3).onDisk(1, 4, 6).onDisk(2, 5, 5)))
+                .containsExactly(n(2));
+        state = state.replay(List.of(new NodeRegistered(n(2), Node.NO_RUN, 4_000)));
+        assertThat(members(cluster)).containsExactly(n(1));
+    }
+
+    @Test
+    void aDeadLastMemberThatMayReturnEmptyBlocksTheRecall() {
+        state = configure(state, 2_000, 3);
+
+        assertThat(recall(new Clusters().live(1, 2).onDisk(1, 5, 5))).isEqualTo(new RecallPlanner.Blocked(n(3)));
+    }
+
+    private RecallPlanner.Outcome recall(Clusters cluster) {
+        return RecallPlanner.of(state, state.requirePartition(P), cluster.view());
+    }
+
+    private List<HostPort> members(Clusters cluster) {
+        return ((RecallPlanner.Ready) recall(cluster)).configuration().members();
+    }
+}

@@ -1,0 +1,106 @@
+package dev.sluice.meta.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.admin.BackupPartition;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadDetails;
+import dev.sluice.wire.bulkload.PartitionBulkLoadState;
+import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WebPageProgressTest {
+    private static final HostPort A = new HostPort("10.0.0.1", 34801);
+    private static final HostPort B = new HostPort("10.0.0.2", 34801);
+
+    @Test
+    void eachReplicaHasItsProgressAndWhatItWaitsFor() {
+        QueryBulkLoadResponse load = loading(1);
+        load.getBulkLoadStates()
+                .set(
+                        0,
+                        Map.of(
+                                Wire.address(A), new PartitionBulkLoadState().setDownloadProgress(40),
+                                Wire.address(B), new PartitionBulkLoadState().setDownloadProgress(20)));
+        load.getDetails()
+                .setWaiting(Map.of(
+                        0,
+                        "has 2 members, waits for 3, " + A + " downloads (throttled, by half) 40%, " + B
+                                + " waits for a download slot"));
+
+        assertThat(WebPageProgress.of(load).get("partitions"))
+                .isEqualTo(List.of(Map.of(
+                        "index",
+                        0,
+                        "state",
+                        "downloading",
+                        "percent",
+                        20,
+                        "waits",
+                        "has 2 members, waits for 3",
+                        "replicas",
+                        List.of(
+                                Map.of("node", A.toString(), "percent", 40, "note", "downloads (throttled, by half)"),
+                                Map.of("node", B.toString(), "percent", 20, "note", "waits for a download slot")))));
+    }
+
+    @Test
+    void ofManyPartitionsThoseAreShownThatAreLeastFar() {
+        QueryBulkLoadResponse load = loading(60);
+        for (int index = 0; index < 60; index++) {
+            load.getBulkLoadStates()
+                    .set(
+                            index,
+                            Map.of(
+                                    Wire.address(A),
+                                    new PartitionBulkLoadState().setDownloadProgress(index < 10 ? 90 : 6)));
+        }
+        Map<String, Object> shown = WebPageProgress.of(load);
+        assertThat((List<?>) shown.get("partitions"))
+                .hasSize(50)
+                .first()
+                .asString()
+                .contains("index=10");
+        assertThat(shown.get("morePartitions")).isEqualTo(10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, false, '',                     writing,   false",
+        "9, false, '',                     succeeded, false",
+        "9, true,  the disk is full,       failed,    true",
+        "9, true,  canceled by an operator, canceled, false",
+    })
+    void aCheckpointEndsAsItEnded(long endedMs, boolean hasNone, String message, String state, boolean failed) {
+        Map<String, Object> shown = WebPageProgress.of(new BackupItem()
+                .setEndTimeMs(endedMs)
+                .setCanceled(state.equals("canceled"))
+                .setIsBackupFailed(hasNone)
+                .setMessage(message)
+                .setPartitions(List.of(new BackupPartition())));
+        assertThat(shown).containsEntry("state", state).containsEntry("failed", failed);
+    }
+
+    private static QueryBulkLoadResponse loading(int partitions) {
+        QueryBulkLoadResponse load = new QueryBulkLoadResponse()
+                .setAppStatus(BulkLoadStatus.BLS_DOWNLOADING)
+                .setIsBulkLoading(true)
+                .setMaxReplicaCount(3)
+                .setPartitionsStatus(new ArrayList<>())
+                .setBulkLoadStates(new ArrayList<>())
+                .setDetails(new LoadDetails().setWaiting(Map.of()));
+        for (int index = 0; index < partitions; index++) {
+            load.getPartitionsStatus().add(BulkLoadStatus.BLS_DOWNLOADING);
+            load.getBulkLoadStates().add(Map.of());
+        }
+        return load;
+    }
+}

@@ -1,0 +1,270 @@
+package dev.sluice.meta.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.meta.image.ImageStore;
+import dev.sluice.meta.journal.GroupMembership.Member;
+import dev.sluice.meta.journal.JournalContract.Heard;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members join and leave a real group while entries are proposed. */
+@Tag("long")
+class GroupMembershipTest {
+    private static final long ELECTION_MS = 1_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path directory;
+
+    private final List<RatisOptions.Member> list = new ArrayList<>();
+    private final List<Running> running = new CopyOnWriteArrayList<>();
+    private final List<String> promised = Collections.synchronizedList(new ArrayList<>());
+    private volatile boolean ending;
+    private CompletableFuture<Void> proposer = CompletableFuture.completedFuture(null);
+
+    private record Running(Path directory, RatisJournal journal, Heard heard) {
+        HostPort address() {
+            return journal.members().self().clients();
+        }
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        for (int i = 0; i < 4; i++) {
+            list.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), freePort()));
+        }
+        for (int i = 0; i < 3; i++) {
+            open(i, list.subList(0, 3)).start();
+        }
+        proposer = CompletableFuture.runAsync(this::propose);
+        awaitPromises(20);
+    }
+
+    @AfterEach
+    void end() {
+        ending = true;
+        running.forEach(each -> each.journal().close());
+    }
+
+    @Test
+    void whatWasPromisedStaysWhileMembersComeAndGo() throws IOException {
+        // A new member joins.
+        Opened fourth = open(3, list);
+        fourth.running()
+                .journal()
+                .members()
+                .prepareFor(leader().journal().members().nameIfLed());
+        fourth.start();
+        change(leader -> leader.add(fourth.self(), Optional.empty()));
+        awaitMembers(4);
+        awaitPromises(20);
+
+        // The leader transfers leadership and leaves.
+        Running first = leader();
+        change(leader -> leader.handOverTo(another(first)));
+        await().atMost(PATIENCE).until(() -> !leader().equals(first));
+        change(leader -> leader.remove(find(leader, first.address())));
+        await().atMost(PATIENCE).until(() -> first.heard().log.stream().anyMatch(each -> each.startsWith("failed")));
+        close(first);
+        awaitMembers(3);
+        awaitPromises(20);
+
+        // A member loses its disk and rejoins under a new id.
+        Running wiped = find(another(leader()));
+        int position = position(wiped.address());
+        close(wiped);
+        new LocalFileSystem().deleteTree(wiped.directory());
+        Opened back = open(position, list);
+        back.running()
+                .journal()
+                .members()
+                .prepareFor(leader().journal().members().nameIfLed());
+        back.start();
+        change(leader -> leader.add(back.self(), Optional.of(find(leader, wiped.address()))));
+        awaitMembers(3);
+        awaitPromises(20);
+
+        ending = true;
+        assertThat(proposer).succeedsWithin(PATIENCE);
+        for (Running each : running) {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(List.copyOf(each.heard().entries))
+                            .as(() -> each.address() + " heard " + List.copyOf(each.heard().log) + "; members: "
+                                    + running.stream()
+                                            .map(other ->
+                                                    other.journal().members().all())
+                                            .toList())
+                            .containsAll(promised));
+            assertThat(each.heard().indexes).isSorted().doesNotHaveDuplicates();
+            assertThat(each.journal().members().addresses())
+                    .containsExactlyElementsOf(
+                            running.stream().map(Running::address).sorted().toList());
+        }
+    }
+
+    /** A reordered server list must not give a member the wrong addresses. */
+    @Test
+    void aMemberThatStartsAgainKnowsTheGroupFromItsJournal() throws IOException {
+        Running follower = find(another(leader()));
+        int position = position(follower.address());
+        close(follower);
+
+        List<RatisOptions.Member> onlyItself =
+                List.of(list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), freePort()));
+        Opened restarted = open(0, onlyItself, follower.directory());
+        restarted.start();
+
+        awaitMembers(3);
+        // Ratis may take 5 s to close its old connection, longer than a hand-over waits.
+        int before = promised.size();
+        awaitPromises(2);
+        await().atMost(PATIENCE).until(() -> restarted.running().heard().entries.contains(promised.get(before + 1)));
+        change(leader -> leader.handOverTo(find(leader, follower.address())));
+
+        await().atMost(PATIENCE).until(() -> leader().address().equals(follower.address()));
+        awaitPromises(20);
+        assertThat(leader().address()).isEqualTo(follower.address());
+    }
+
+    private record Opened(Running running) {
+        void start() {
+            running.journal().start(running.heard());
+        }
+
+        Member self() {
+            return running.journal().members().self();
+        }
+    }
+
+    private Opened open(int position, List<RatisOptions.Member> servers) {
+        return open(position, servers, directory.resolve("server-" + position));
+    }
+
+    private Opened open(int position, List<RatisOptions.Member> servers, Path journal) {
+        RatisOptions options = new RatisOptions(journal, position, servers, "127.0.0.1", 100, ELECTION_MS);
+        ImageStore images = new ImageStore(new LocalFileSystem(), journal.resolve("images"));
+        Running opened = new Running(journal, new RatisJournal(options, images), new Heard());
+        running.add(opened);
+        return new Opened(opened);
+    }
+
+    private void close(Running member) {
+        member.journal().close();
+        running.remove(member);
+    }
+
+    /** Proposes entries sequentially, retrying each until it is committed. */
+    private void propose() {
+        for (int i = 0; !ending; i++) {
+            String entry = "entry-" + i;
+            await().pollInterval(Duration.ofMillis(5)).atMost(PATIENCE).until(() -> ending || isPromised(entry));
+        }
+    }
+
+    private boolean isPromised(String entry) {
+        for (Running member : running) {
+            if (member.journal().isLeaderLeaseValid()
+                    && member.journal().propose(JournalContract.bytes(entry)).join()
+                            instanceof ProposeOutcome.Committed) {
+                promised.add(entry);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void awaitPromises(int more) {
+        int before = promised.size();
+        await().atMost(PATIENCE).until(() -> promised.size() >= before + more);
+    }
+
+    private interface Change {
+        CompletableFuture<Void> by(GroupMembership leader);
+    }
+
+    /** Retries while a new leader is not ready. */
+    private void change(Change change) {
+        await().atMost(PATIENCE).until(() -> {
+            Throwable failure = change.by(leader().journal().members())
+                    .handle((nothing, cause) -> cause)
+                    .join();
+            assertThat(failure == null || GroupMembership.isPassing(failure))
+                    .as("%s", failure)
+                    .isTrue();
+            return failure == null;
+        });
+    }
+
+    private void awaitMembers(int count) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(running)
+                        .hasSize(count)
+                        .allMatch(each -> each.journal().members().isIn()
+                                && each.journal().members().all().size() == count));
+    }
+
+    /** An old leader's lease may overlap with a new leader's, but for no longer than the lease duration. */
+    private Running leader() {
+        List<Running> leaders = new ArrayList<>();
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+            leaders.clear();
+            running.stream().filter(each -> each.journal().isLeaderLeaseValid()).forEach(leaders::add);
+            return !leaders.isEmpty();
+        });
+        if (leaders.size() > 1) {
+            await().atMost(Duration.ofMillis(RatisOptions.leaseMs(ELECTION_MS)))
+                    .until(() -> leaders.removeIf(each -> !each.journal().isLeaderLeaseValid()));
+        }
+        assertThat(leaders).hasSize(1);
+        return leaders.get(0);
+    }
+
+    private Member another(Running than) {
+        return than.journal().members().all().stream()
+                .filter(member -> !member.clients().equals(than.address()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private Running find(Member member) {
+        return running.stream()
+                .filter(each -> each.address().equals(member.clients()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static Member find(GroupMembership members, HostPort address) {
+        return members.all().stream()
+                .filter(member -> member.clients().equals(address))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private int position(HostPort address) {
+        return address.port() - 34601;
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+}

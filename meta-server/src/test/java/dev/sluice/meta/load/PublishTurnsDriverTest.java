@@ -1,0 +1,74 @@
+package dev.sluice.meta.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.internal.MemberPhase;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Partitions publish in turns, and the query shows what the others are waiting for. */
+@SuppressWarnings("NullAway") // an unexpected null fails the test
+final class PublishTurnsDriverTest extends LeaderOfLoads {
+    /** A node ingests only a limited number of partitions concurrently. */
+    @Test
+    void partitionsOfANodePublishInTurns() throws Exception {
+        publishOneByOne();
+        assertThat(awaitsTurn(0)).isFalse();
+        assertThat(awaitsTurn(1)).isTrue();
+        assertThat(query().getHintMsg())
+                .contains("1.1: is staged, and waits until fewer partitions of its nodes publish at once"
+                        + " (bulk_load_node_max_ingesting_count)");
+
+        told.clear();
+        report(0, MemberPhase.PUBLISHED);
+        await().until(() -> !awaitsTurn(1));
+        assertThat(told).containsExactly(new Gpid(1, 1));
+        assertThat(awaitsTurn(0)).as("published").isFalse();
+        report(1, MemberPhase.PUBLISHED);
+        await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_SUCCEED);
+    }
+
+    /** Stages both partitions on the same nodes and waits until the first has its turn. */
+    private void publishOneByOne() throws Exception {
+        nodeIngestingMax = 1;
+        startAndAwaitDirective();
+        report(0, MemberPhase.STAGED);
+        report(1, MemberPhase.STAGED);
+        await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_INGESTING && !awaitsTurn(0));
+    }
+
+    /** A partition that cannot publish must not block the others. */
+    @Test
+    void aPartitionThatHasToStageAnewGivesItsTurnUp() throws Exception {
+        publishOneByOne();
+        reportGroup(0, Map.of(N1, MemberPhase.STAGED, N2, MemberPhase.STAGED, N3, MemberPhase.DOWNLOADING));
+        await().until(() -> !awaitsTurn(1));
+        assertThat(awaitsTurn(0)).isTrue();
+
+        report(0, MemberPhase.STAGED);
+        report(1, MemberPhase.PUBLISHED);
+        await().until(() -> !awaitsTurn(0));
+    }
+
+    /** A member on a dead node may have reported earlier that it is staged. */
+    @Test
+    void aPartitionWithADeadMemberGivesItsTurnUp() throws Exception {
+        publishOneByOne();
+        dead.add(N3);
+        loop.execute(driver::onStandingChanged);
+        await().until(() -> awaitsTurn(0));
+        assertThat(query().getHintMsg()).contains(N3 + " is dead").doesNotContain("fewer partitions");
+    }
+
+    @Test
+    void aHigherLimitCountsWithoutAnotherReport() throws Exception {
+        publishOneByOne();
+        assertThat(awaitsTurn(1)).isTrue();
+        nodeIngestingMax = 2;
+        await().until(() -> !awaitsTurn(1));
+        assertThat(awaitsTurn(0)).isFalse();
+    }
+}

@@ -1,0 +1,161 @@
+package dev.sluice.meta.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.meta.journal.GroupMembership.Member;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Runs as the third of three members. If the group was replaced, the first member is the survivor that replaced it. */
+class GroupReplacementDetectorTest {
+    private static final HostPort FIRST = new HostPort("10.0.0.1", 34601);
+    private static final HostPort SECOND = new HostPort("10.0.0.2", 34601);
+    private static final HostPort SELF = new HostPort("10.0.0.3", 34601);
+    private static final GroupIdentity OURS = new GroupIdentity("c-1", "old", 7, List.of(FIRST, SECOND, SELF));
+    private static final GroupIdentity NEWER = new GroupIdentity("c-1", "new", 1_000_007, List.of(FIRST));
+    private static final long SILENT_MS_MAX = 2_000;
+    private static final long ANSWER_MS = 1_000;
+    private static final long PACE_MS = 5_000;
+
+    private final VirtualTime time = new VirtualTime();
+    private final Map<HostPort, GroupIdentity> answers = new HashMap<>();
+    private final List<HostPort> asked = new ArrayList<>();
+    private final List<HostPort> successors = new ArrayList<>();
+    private final List<String> log = new ArrayList<>();
+    private boolean isOpen = true;
+    private List<Member> members = members(SELF, SILENT_MS_MAX);
+    private final GroupReplacementDetector watch =
+            new GroupReplacementDetector(time, SELF, new ScriptedOthers(), SILENT_MS_MAX, successors::addAll);
+
+    @Test
+    void aMemberThatWasGivenUpNeverLeads() {
+        answers.put(FIRST, NEWER);
+        answers.put(SECOND, OURS);
+        lead();
+        time.advance(10 * PACE_MS);
+        assertThat(log).isEmpty();
+        assertThat(successors).containsExactly(FIRST);
+    }
+
+    /** The membership is unknown until the journal is open. */
+    @Test
+    void itAsksOnAfterItCouldNotAsk() {
+        answers.put(FIRST, NEWER);
+        isOpen = false;
+        watch.start();
+        time.advance(1);
+        isOpen = true;
+        time.advance(2 * PACE_MS);
+        assertThat(successors).containsExactly(FIRST);
+    }
+
+    @Test
+    void aSilentMemberIsWaitedForNoLongerThanOneCallAndHeardLater() {
+        answers.put(SECOND, OURS);
+        watch.start();
+        lead();
+        time.advance(ANSWER_MS - 1);
+        assertThat(log).isEmpty();
+        time.advance(1);
+        assertThat(log).containsExactly("leads");
+
+        members = members(SELF, 60_000);
+        answers.put(FIRST, NEWER);
+        time.advance(PACE_MS);
+        assertThat(successors).containsExactly(FIRST);
+    }
+
+    @Test
+    void nobodyIsWaitedForAfterAFailover() {
+        answers.put(FIRST, OURS);
+        answers.put(SECOND, OURS);
+        members = members(FIRST, -1);
+        watch.start();
+        time.runDue();
+        answers.remove(FIRST);
+        members = members(SELF, 60_000);
+        lead();
+        time.runDue();
+        assertThat(log).containsExactly("leads");
+    }
+
+    @Test
+    void aWholeGroupIsNotAsked() {
+        members = members(SELF, 20);
+        watch.start();
+        lead();
+        time.advance(10 * PACE_MS);
+        assertThat(asked).isEmpty();
+        assertThat(log).containsExactly("leads");
+    }
+
+    @Test
+    void onlyANewerGroupOfTheSameClusterReplacesOurs() throws IOException {
+        assertThat(NEWER.hasReplaced(OURS)).isTrue();
+        assertThat(OURS.hasReplaced(NEWER)).isFalse();
+        GroupIdentity unknownYet = new GroupIdentity("", "old", 7, List.of());
+        assertThat(NEWER.hasReplaced(unknownYet)).isTrue();
+        assertThat(new GroupIdentity("c-1", "new", 70, List.of()).hasReplaced(unknownYet))
+                .isFalse();
+        assertThat(new GroupIdentity("c-2", "new", 1_000_007, List.of()).hasReplaced(OURS))
+                .isFalse();
+        assertThat(new GroupIdentity("c-1", "old", 1_000_007, List.of()).hasReplaced(OURS))
+                .isFalse();
+        // An older release sends fewer fields.
+        GroupIdentity earlier = GroupIdentity.from(new ObjectMapper().readTree("""
+                {"error": "ERR_OK", "members": [{"address": "10.0.0.1:34601", "id": "m0", "role": "leader"}]}"""));
+        assertThat(earlier.members()).containsExactly(FIRST);
+        assertThat(earlier.hasReplaced(OURS)).isFalse();
+        assertThat(earlier.hasReplaced(new GroupIdentity("", "old", 0, List.of())))
+                .isFalse();
+    }
+
+    private void lead() {
+        watch.beforeLeading(() -> log.add("leads"));
+    }
+
+    private static List<Member> members(HostPort leader, long silentMsOfFirst) {
+        boolean leads = leader.equals(SELF);
+        return List.of(
+                new Member("m0", FIRST, "", leader.equals(FIRST), -1, silentMsOfFirst),
+                new Member("m1", SECOND, "", leader.equals(SECOND), -1, leads ? 20 : -1),
+                new Member("m2", SELF, "", leads, -1, leads ? 0 : -1));
+    }
+
+    /** A server without a scripted reply stays silent. */
+    private final class ScriptedOthers implements GroupReplacementDetector.Others {
+        @Override
+        public GroupIdentity own() {
+            return OURS;
+        }
+
+        @Override
+        public List<Member> members() {
+            if (!isOpen) {
+                throw new IllegalStateException("log is uninitialized");
+            }
+            return members;
+        }
+
+        @Override
+        public CompletableFuture<GroupIdentity> ask(HostPort server) {
+            asked.add(server);
+            GroupIdentity group = answers.get(server);
+            CompletableFuture<GroupIdentity> answer = new CompletableFuture<>();
+            if (group == null) {
+                time.schedule(ANSWER_MS, () -> answer.completeExceptionally(new IOException("no answer")));
+            } else {
+                answer.complete(group);
+            }
+            return answer;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package dev.sluice.meta.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.journal.GroupMembership.Member;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class MembershipChangesTest {
+    private static final long SILENT_MS_MAX = 2_000;
+    private static final Member LEADER = member(1, true, 100, 0);
+    private static final Member SECOND = member(2, false, 90, 20);
+    private static final Member THIRD = member(3, false, 100, 20);
+    private static final Member DEAD = member(4, false, 100, 60_000);
+
+    @Test
+    void oneThatRunsStaysWhereTheRestCouldNotGoOn() {
+        assertThat(refusal(LEADER, SECOND, DEAD, SECOND))
+                .contains("without 10.0.0.2:34601", "[10.0.0.4:34601] did not answer lately", "2 of the 2");
+        assertThat(refusal(LEADER, SECOND, DEAD, LEADER)).contains("without 10.0.0.1:34601");
+    }
+
+    @Test
+    void oneThatIsDeadMayGoAndSoMayOneOfManyThatRun() {
+        assertThat(refusal(LEADER, SECOND, DEAD, DEAD)).isEmpty();
+        assertThat(refusal(LEADER, SECOND, THIRD, SECOND)).isEmpty();
+        assertThat(MembershipChanges.refusal(List.of(LEADER, SECOND, THIRD, DEAD), SECOND, SILENT_MS_MAX))
+                .isEmpty();
+    }
+
+    @Test
+    void theLastOneStays() {
+        assertThat(MembershipChanges.refusal(List.of(LEADER), LEADER, SILENT_MS_MAX))
+                .isPresent();
+    }
+
+    @Test
+    void theLeaderHandsOverToWhoeverHasMostOfTheJournal() {
+        assertThat(MembershipChanges.successor(List.of(LEADER, SECOND, THIRD))).isEqualTo(THIRD);
+    }
+
+    @Test
+    void onlyTheLeaderSaysWhoWasRemoved() throws IOException {
+        String answer = """
+                {"members": [{"address": "10.0.0.1:34601", "id": "m0", "role": "leader"},
+                             {"address": "10.0.0.2:34601", "id": "m1", "role": "follower"}]}""";
+        var parsed = new ObjectMapper().readTree(answer);
+        assertThat(GroupJoiner.groupWithout("m2", parsed, LEADER.clients()))
+                .containsExactly(LEADER.clients(), SECOND.clients());
+        assertThat(GroupJoiner.groupWithout("m2", parsed, SECOND.clients())).isEmpty();
+        assertThat(GroupJoiner.groupWithout("m1", parsed, LEADER.clients())).isEmpty();
+    }
+
+    private static String refusal(Member one, Member two, Member three, Member leaving) {
+        return MembershipChanges.refusal(List.of(one, two, three), leaving, SILENT_MS_MAX)
+                .orElse("");
+    }
+
+    private static Member member(int number, boolean leads, long index, long silentMs) {
+        HostPort address = new HostPort("10.0.0." + number, 34601);
+        return new Member("m" + (number - 1), address, address.host() + ":35601", leads, index, silentMs);
+    }
+}
