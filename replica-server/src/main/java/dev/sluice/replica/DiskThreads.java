@@ -4,7 +4,7 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
-import dev.sluice.replica.disk.SlowWrites;
+import dev.sluice.replica.disk.SlowDiskDetector;
 import dev.sluice.replica.log.LogWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -24,7 +24,7 @@ final class DiskThreads implements AutoCloseable {
     private final Map<DataDirectory, Threads> threads = new LinkedHashMap<>();
 
     /** The threads of one data directory. */
-    private record Threads(LogWriter logs, Pool maintenance, SlowWrites slowWrites) {}
+    private record Threads(LogWriter logs, BoundedThreadPool maintenance, SlowDiskDetector slowWrites) {}
 
     /** Creates the threads. Their names end with {@code suffix} and the directory's tag. */
     DiskThreads(DataDirectories disks, String suffix, Clock clock) {
@@ -35,8 +35,9 @@ final class DiskThreads implements AutoCloseable {
                     directory,
                     new Threads(
                             new LogWriter("replica-log-" + name, clock),
-                            new Pool("replica-maintenance-" + name, MAINTENANCE_THREADS, Integer.MAX_VALUE),
-                            new SlowWrites(directory)));
+                            new BoundedThreadPool(
+                                    "replica-maintenance-" + name, MAINTENANCE_THREADS, Integer.MAX_VALUE),
+                            new SlowDiskDetector(directory)));
         }
     }
 

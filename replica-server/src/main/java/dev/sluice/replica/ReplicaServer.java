@@ -41,7 +41,7 @@ import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.EngineMemory;
 import dev.sluice.replica.engine.EngineOptions;
@@ -130,7 +130,7 @@ public final class ReplicaServer implements AutoCloseable {
         AccessRules access = AccessRules.of(config, tls);
         List<DataDirectory> wanted = DataDirectory.parse(config.get(ReplicaOptions.DATA_DIRS));
         LOG.info("Replica server {} starts, data in {}", address, wanted);
-        OpenFiles openFiles = OpenFiles.ofProcess();
+        FileDescriptorBudget openFiles = FileDescriptorBudget.ofProcess();
         LOG.info("{}", openFiles);
         DataDirectories disks =
                 DataDirectories.open(files, wanted, config.get(ReplicaOptions.DISK_AVAILABLE_PERCENT_MIN), openFiles);
@@ -162,12 +162,12 @@ public final class ReplicaServer implements AutoCloseable {
                 disks.usable().get(0).path().resolve("loads-at-work"))));
         DiskThreads diskThreads = closing(new DiskThreads(disks, Integer.toString(address.port()), clock));
         diskThreads.watch(control);
-        Pool compacting = closing(new Pool(
+        BoundedThreadPool compacting = closing(new BoundedThreadPool(
                 "replica-compact-" + address.port(), config.get(ReplicaOptions.COMPACTIONS_MAX), Integer.MAX_VALUE));
-        Pool learning = closing(new Pool(
+        BoundedThreadPool learning = closing(new BoundedThreadPool(
                 "replica-learn-" + address.port(), config.get(ReplicaOptions.LEARN_CONCURRENT_MAX), Integer.MAX_VALUE));
-        Pool reads = closing(
-                new Pool("replica-read-" + address.port(), config.get(ReplicaOptions.READ_THREADS), READS_WAITING_MAX));
+        BoundedThreadPool reads = closing(new BoundedThreadPool(
+                "replica-read-" + address.port(), config.get(ReplicaOptions.READ_THREADS), READS_WAITING_MAX));
         ExecutorService saving = Executors.newCachedThreadPool(new LoadThreads("replica-save-" + address.port() + "-"));
         opened.push(saving::shutdownNow);
         List<ThreadEventLoop> loops = new ArrayList<>();
@@ -207,8 +207,9 @@ public final class ReplicaServer implements AutoCloseable {
         ExecutorService commandThreads = CommandThreads.start("replica-commands-" + address.port());
         opened.push(commandThreads::shutdownNow);
         Metrics metrics = closing(new Metrics());
-        ReplicaMeters.register(metrics, wired.replicas(), wired.agreedClock(), loads, throttle, disks, openFiles);
-        metrics.describeWith(new ReplicaFigures(wired.replicas(), disks, engines));
+        ReplicaServerMetrics.register(
+                metrics, wired.replicas(), wired.agreedClock(), loads, throttle, disks, openFiles);
+        metrics.describeWith(new PegasusReplicaMetrics(wired.replicas(), disks, engines));
         Settings settings = new Settings(config);
         StandardCommands.register(commands, settings, metrics, clock);
         CommandHandler.register(handlers, commands, commandThreads);

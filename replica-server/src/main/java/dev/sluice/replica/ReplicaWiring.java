@@ -12,7 +12,7 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
-import dev.sluice.replica.compaction.CompactionTurns;
+import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
@@ -20,8 +20,8 @@ import dev.sluice.replica.driver.GroupHandlers;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
-import dev.sluice.replica.learn.CheckpointFetch;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.load.NodeLoads;
@@ -33,7 +33,7 @@ import dev.sluice.replica.node.NodeStream;
 import dev.sluice.replica.replication.Limits;
 import dev.sluice.replica.request.ClientHandlers;
 import dev.sluice.replica.request.ReadLimits;
-import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.replica.upkeep.NodeScrubs;
@@ -100,7 +100,7 @@ public record ReplicaWiring(
     /** Registers the handlers. Nothing runs until the replicas are opened and the stream is started. */
     public static ReplicaWiring wire(Config config, World world, RpcHandlers handlers) {
         // Transfers are throttled at the receiver, which also limits the sender's disk reads.
-        CheckpointShelf shelf = new CheckpointShelf(world.files(), world.clock(), Throttle.NONE);
+        LearnerCheckpointStore shelf = new LearnerCheckpointStore(world.files(), world.clock(), Throttle.NONE);
         StopSignal closing = new StopSignal();
         Throttle throttle = bytes -> {
             try {
@@ -122,16 +122,16 @@ public record ReplicaWiring(
                 world.logs(),
                 world.rpc(),
                 world.maintenance(),
-                new CompactionTurns(world.compacting(), config.get(ReplicaOptions.COMPACTIONS_MAX)),
+                new CompactionSlots(world.compacting(), config.get(ReplicaOptions.COMPACTIONS_MAX)),
                 world.saves(),
                 new NodeScrubs(
                         world.clock(),
                         config.get(ReplicaOptions.SCRUB_INTERVAL_SECONDS) * 1000L,
                         config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
                         world.throttle().budget()::tryAcquire),
-                new Corruptions(world.clock()),
+                new CorruptionTracker(world.clock()),
                 shelf,
-                new CheckpointFetch(
+                new CheckpointDownloader(
                         world.rpc(),
                         world.files(),
                         (into, bytes) -> world.disks().ledger(into).reserve(into, bytes, 0),
@@ -148,7 +148,7 @@ public record ReplicaWiring(
                 },
                 settings(config));
         Lease lease = new Lease(world.clock());
-        Node node = new Node(world.disks());
+        NodeStreamAdapter node = new NodeStreamAdapter(world.disks());
         Replicas replicas = new Replicas(
                 services,
                 world.control(),

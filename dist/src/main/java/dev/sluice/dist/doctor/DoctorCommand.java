@@ -16,7 +16,7 @@ import dev.sluice.common.security.TlsSettings;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.disk.DataDirectory;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineMemory;
 import dev.sluice.shell.TlsArguments;
 import java.io.PrintWriter;
@@ -104,7 +104,7 @@ public final class DoctorCommand implements Callable<Integer> {
         List<Finding> findings = new ArrayList<>();
         findings.add(MachineChecks.java(Runtime.version(), System.getProperty("java.home")));
         findings.add(MachineChecks.nativeLibraries(RocksDB::loadLibrary, System.getProperty("java.io.tmpdir")));
-        findings.add(MachineChecks.openFiles(OpenFiles.ofProcess()));
+        findings.add(MachineChecks.openFiles(FileDescriptorBudget.ofProcess()));
         ClientOptions options = Stream.of(meta, replica)
                 .flatMap(Optional::stream)
                 .filter(config -> !config.get(SecurityOptions.TLS).equals("off"))

@@ -1,7 +1,7 @@
 package dev.sluice.dist.doctor;
 
 import dev.sluice.common.config.ConfigException;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineMemory;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -20,7 +20,7 @@ final class MachineChecks {
         return Finding.fine("java", version + " in " + home);
     }
 
-    static Finding openFiles(OpenFiles limit) {
+    static Finding openFiles(FileDescriptorBudget limit) {
         return limit.replicasMax() >= REPLICAS_WANTED
                 ? Finding.fine("open files", limit.toString())
                 : Finding.problem(

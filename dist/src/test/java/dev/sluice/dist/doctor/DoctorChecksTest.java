@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.view.AppHealth;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.wire.admin.DiskInfo;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,9 +26,11 @@ class DoctorChecksTest {
 
     @Test
     void aLowLimitOfOpenFilesIsToBeRaised() {
-        assertThat(MachineChecks.openFiles(new OpenFiles(20_000, () -> 0)).isFine())
+        assertThat(MachineChecks.openFiles(new FileDescriptorBudget(20_000, () -> 0))
+                        .isFine())
                 .isTrue();
-        assertThat(MachineChecks.openFiles(new OpenFiles(1024, () -> 0)).advice())
+        assertThat(MachineChecks.openFiles(new FileDescriptorBudget(1024, () -> 0))
+                        .advice())
                 .contains("ulimit -n", "LimitNOFILE");
     }
 

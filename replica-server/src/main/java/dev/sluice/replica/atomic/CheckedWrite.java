@@ -10,7 +10,7 @@ public final class CheckedWrite implements AtomicWrite {
     private final byte[] checkKey;
     private final Check check;
     private final List<Then> then;
-    private final TableValues values;
+    private final TableValueCodec values;
     private final @Nullable IntPredicate reserveFound;
     private Outcome outcome = Outcome.INVALID;
     private byte @Nullable [] found;
@@ -24,7 +24,11 @@ public final class CheckedWrite implements AtomicWrite {
      *     and nothing is written if it fails
      */
     public CheckedWrite(
-            byte[] checkKey, Check check, List<Then> then, TableValues values, @Nullable IntPredicate reserveFound) {
+            byte[] checkKey,
+            Check check,
+            List<Then> then,
+            TableValueCodec values,
+            @Nullable IntPredicate reserveFound) {
         this.reserveFound = reserveFound;
         this.checkKey = checkKey;
         this.check = check;

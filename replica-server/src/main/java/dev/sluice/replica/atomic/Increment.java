@@ -10,7 +10,7 @@ public final class Increment implements AtomicWrite {
     private final byte[] key;
     private final long increment;
     private final int expireTsSeconds;
-    private final TableValues values;
+    private final TableValueCodec values;
     private Outcome outcome = Outcome.INVALID;
     private long newValue;
 
@@ -20,7 +20,7 @@ public final class Increment implements AtomicWrite {
      * @param key stored key
      * @param expireTsSeconds 0 keeps the row's expiry, a positive value replaces it, and a negative value clears it
      */
-    public Increment(byte[] key, long increment, int expireTsSeconds, TableValues values) {
+    public Increment(byte[] key, long increment, int expireTsSeconds, TableValueCodec values) {
         this.key = key;
         this.increment = increment;
         this.expireTsSeconds = expireTsSeconds;

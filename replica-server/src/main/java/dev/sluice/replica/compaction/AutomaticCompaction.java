@@ -24,7 +24,7 @@ public final class AutomaticCompaction {
     private final Gpid gpid;
     private final EventLoop loop;
     private final Executor maintenance;
-    private final CompactionTurns turns;
+    private final CompactionSlots turns;
     private final CompactionSpace space;
     private boolean examining;
     private boolean running;
@@ -35,7 +35,7 @@ public final class AutomaticCompaction {
 
     /** Creates the scheduler; {@code maintenance} runs blocking I/O on the replica's disk. */
     public AutomaticCompaction(
-            Gpid gpid, EventLoop loop, Executor maintenance, CompactionTurns turns, CompactionSpace space) {
+            Gpid gpid, EventLoop loop, Executor maintenance, CompactionSlots turns, CompactionSpace space) {
         this.gpid = gpid;
         this.loop = loop;
         this.maintenance = maintenance;

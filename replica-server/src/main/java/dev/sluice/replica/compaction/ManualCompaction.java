@@ -25,7 +25,7 @@ public final class ManualCompaction {
 
     private final Gpid gpid;
     private final EventLoop loop;
-    private final CompactionTurns turns;
+    private final CompactionSlots turns;
     private final CompactionSpace space;
     private final Settings settings;
     private final Runnable onFinished;
@@ -55,7 +55,7 @@ public final class ManualCompaction {
     public ManualCompaction(
             Gpid gpid,
             EventLoop loop,
-            CompactionTurns turns,
+            CompactionSlots turns,
             CompactionSpace space,
             Settings settings,
             Runnable onFinished) {

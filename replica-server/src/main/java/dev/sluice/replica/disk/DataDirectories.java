@@ -29,15 +29,15 @@ public final class DataDirectories {
 
     private final FileSystem files;
     private final int availablePercentMin;
-    private final OpenFiles openFiles;
+    private final FileDescriptorBudget openFiles;
     private final List<DataDirectory> usable;
     private final Map<DataDirectory, DiskSpaceReservations> ledgers = new ConcurrentHashMap<>();
-    private final Map<DataDirectory, WriteRoom> rooms = new ConcurrentHashMap<>();
+    private final Map<DataDirectory, DiskHeadroom> rooms = new ConcurrentHashMap<>();
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
     private DataDirectories(
-            FileSystem files, int availablePercentMin, OpenFiles openFiles, List<DataDirectory> usable) {
+            FileSystem files, int availablePercentMin, FileDescriptorBudget openFiles, List<DataDirectory> usable) {
         this.files = files;
         this.availablePercentMin = availablePercentMin;
         this.openFiles = openFiles;
@@ -47,7 +47,7 @@ public final class DataDirectories {
     /** Opens the directories without a limit on open files. */
     public static DataDirectories open(FileSystem files, List<DataDirectory> wanted, int availablePercentMin)
             throws IOException {
-        return open(files, wanted, availablePercentMin, OpenFiles.unlimited());
+        return open(files, wanted, availablePercentMin, FileDescriptorBudget.unlimited());
     }
 
     /**
@@ -57,7 +57,7 @@ public final class DataDirectories {
      * @param openFiles limits the number of replicas on the node
      */
     public static DataDirectories open(
-            FileSystem files, List<DataDirectory> wanted, int availablePercentMin, OpenFiles openFiles)
+            FileSystem files, List<DataDirectory> wanted, int availablePercentMin, FileDescriptorBudget openFiles)
             throws IOException {
         List<DataDirectory> usable = new ArrayList<>();
         DataDirectories opened = new DataDirectories(files, availablePercentMin, openFiles, usable);
@@ -119,7 +119,7 @@ public final class DataDirectories {
         throw new IllegalArgumentException(path + " lies in none of " + usable);
     }
 
-    public OpenFiles openFiles() {
+    public FileDescriptorBudget openFiles() {
         return openFiles;
     }
 
@@ -153,7 +153,7 @@ public final class DataDirectories {
         if (status.trouble() != null) {
             return directory + ": " + status.trouble();
         }
-        WriteRoom room = room(directory);
+        DiskHeadroom room = room(directory);
         long unflushed = room.unflushedBytes();
         return room.isUsedUp()
                 ? directory + ": " + status.availableBytes() + " of " + status.capacityBytes() + " bytes are free"
@@ -163,17 +163,17 @@ public final class DataDirectories {
     }
 
     /** Returns the write headroom of the path's disk. */
-    public WriteRoom room(Path path) {
+    public DiskHeadroom room(Path path) {
         return room(of(path));
     }
 
     /** Bytes in the logs of all replicas that no flush has made durable yet: a restart replays them. */
     public long unflushedBytes() {
-        return rooms.values().stream().mapToLong(WriteRoom::unflushedBytes).sum();
+        return rooms.values().stream().mapToLong(DiskHeadroom::unflushedBytes).sum();
     }
 
-    private WriteRoom room(DataDirectory directory) {
-        return rooms.computeIfAbsent(directory, each -> new WriteRoom());
+    private DiskHeadroom room(DataDirectory directory) {
+        return rooms.computeIfAbsent(directory, each -> new DiskHeadroom());
     }
 
     /** Returns the space reservations of downloads and learning on the path's disk. */
@@ -236,7 +236,7 @@ public final class DataDirectories {
 
     private void measure(DataDirectory directory, @Nullable String trouble) {
         DiskStatus measured;
-        WriteRoom room = room(directory);
+        DiskHeadroom room = room(directory);
         long appendedBefore = room.begin();
         try {
             measured = new DiskStatus(

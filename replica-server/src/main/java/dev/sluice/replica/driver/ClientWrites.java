@@ -27,11 +27,11 @@ final class ClientWrites {
     private final RoleHost replica;
     private final ConcurrentLinkedQueue<Incoming> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean inboxScheduled = new AtomicBoolean();
-    private final Map<Long, Writer> unanswered = new HashMap<>();
+    private final Map<Long, PendingClientWrite> unanswered = new HashMap<>();
     private long lastToken;
 
     /** A write queued for the loop. For an atomic operation, {@code rows} is empty. */
-    private record Incoming(List<RowChange> rows, Writer writer) {}
+    private record Incoming(List<RowChange> rows, PendingClientWrite writer) {}
 
     ClientWrites(EventLoop loop, RoleHost replica) {
         this.loop = loop;
@@ -40,12 +40,12 @@ final class ClientWrites {
 
     /** Thread-safe; {@code done} runs on the loop. */
     void add(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
-        add(new Incoming(rows, new Writer(null, done)));
+        add(new Incoming(rows, new PendingClientWrite(null, done)));
     }
 
-    /** Thread-safe; {@code done} runs on the loop, or never: see {@link Writer#refuse}. */
+    /** Thread-safe; {@code done} runs on the loop, or never: see {@link PendingClientWrite#refuse}. */
     void add(AtomicWrite operation, BiConsumer<@Nullable Long, ErrorCode> done) {
-        add(new Incoming(List.of(), new Writer(operation, done)));
+        add(new Incoming(List.of(), new PendingClientWrite(operation, done)));
     }
 
     private void add(Incoming incoming) {
@@ -59,7 +59,7 @@ final class ClientWrites {
         inboxScheduled.set(false);
         Incoming next = inbox.poll();
         while (next != null) {
-            Writer writer = next.writer();
+            PendingClientWrite writer = next.writer();
             AtomicWrite operation = writer.operation();
             if (replica.isClosed()) {
                 writer.refuse(ErrorCode.ERR_INVALID_STATE);
@@ -81,7 +81,7 @@ final class ClientWrites {
         }
         List<Write> evaluated;
         try {
-            evaluated = Evaluation.of(round, unanswered, engine::get, loop.wallMs());
+            evaluated = AtomicWriteEvaluator.of(round, unanswered, engine::get, loop.wallMs());
         } catch (RuntimeException e) {
             LOG.error("{}: an operation cannot be evaluated", replica, e);
             replica.fail("rows cannot be read: " + e.getMessage());
@@ -95,24 +95,24 @@ final class ClientWrites {
             done.accept(null, ErrorCode.ERR_INVALID_STATE);
             return;
         }
-        replica.perform(
-                replica.role().onMark(expect(new Writer(null, done)), mark, loop.nowMs(), loop.wallMs() * 1000));
+        replica.perform(replica.role()
+                .onMark(expect(new PendingClientWrite(null, done)), mark, loop.nowMs(), loop.wallMs() * 1000));
     }
 
-    private long expect(Writer writer) {
+    private long expect(PendingClientWrite writer) {
         unanswered.put(++lastToken, writer);
         return lastToken;
     }
 
     void committed(long token, long decree) {
-        Writer writer = unanswered.remove(token);
+        PendingClientWrite writer = unanswered.remove(token);
         if (writer != null) {
             writer.committed(decree);
         }
     }
 
     void refuse(long token, ErrorCode error) {
-        Writer writer = unanswered.remove(token);
+        PendingClientWrite writer = unanswered.remove(token);
         if (writer != null) {
             writer.refuse(error);
         }

@@ -32,7 +32,7 @@ final class EffectPerformer implements Effect.Handler {
     private final Flusher flusher;
     private final Applier applier;
     private final ClientWrites writes;
-    private final Prepares prepares;
+    private final PendingPrepares prepares;
     private final LearnResponder learnResponder;
     private final LearnRequester learnRequester;
     private final Reporter reporter;
@@ -49,7 +49,7 @@ final class EffectPerformer implements Effect.Handler {
             Flusher flusher,
             Applier applier,
             ClientWrites writes,
-            Prepares prepares,
+            PendingPrepares prepares,
             LearnResponder learnResponder,
             LearnRequester learnRequester,
             Reporter reporter,

@@ -8,8 +8,8 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.epoch.stored.EpochRows;
-import dev.sluice.replica.learn.CheckpointShelf;
 import dev.sluice.replica.learn.LearnResponder;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.rpc.Replies;
 import dev.sluice.wire.WireGpid;
@@ -42,7 +42,7 @@ public final class GroupHandlers {
     public static void register(
             RpcHandlers handlers,
             ReplicaLookup replicas,
-            CheckpointShelf shelf,
+            LearnerCheckpointStore shelf,
             Function<LoadPartRequest, LoadPartReply> parts,
             Executor reads) {
         handlers.on(

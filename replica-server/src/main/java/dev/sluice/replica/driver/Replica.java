@@ -9,7 +9,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.compaction.CompactionView;
-import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.epoch.stored.StoredEpochs;
@@ -34,10 +34,10 @@ import dev.sluice.replica.storage.Flusher;
 import dev.sluice.replica.storage.OpenedReplica;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.replica.storage.ReplicaHealth;
-import dev.sluice.replica.storage.ReplicaRecord;
+import dev.sluice.replica.storage.ReplicaMetadataWriter;
 import dev.sluice.replica.traffic.RequestCounts;
 import dev.sluice.replica.upkeep.NodeScrubs;
-import dev.sluice.replica.upkeep.Upkeep;
+import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.EpochOrder;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -73,7 +73,7 @@ public final class Replica implements Applier.Listener {
     private final History history;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final ReplicaRecord record;
+    private final ReplicaMetadataWriter record;
     private final Applier applier;
     private final ReplicaHealth health;
     private final Flusher flusher;
@@ -83,15 +83,15 @@ public final class Replica implements Applier.Listener {
     private final ClientWrites writes;
     private final LearnResponder learnResponder;
     private final LearnRequester learnRequester;
-    private final Upkeep upkeep;
-    private final Prepares prepares;
+    private final ReplicaMaintenance upkeep;
+    private final PendingPrepares prepares;
     private final Reporter reporter;
     private final EffectPerformer performer;
     private final PartitionEpochs epochs;
     private final StoredEpochs storedEpochs;
     private final CommittedReads committedReads;
-    private final GroupLoads groupLoads;
-    private final RoleKeeper keeper;
+    private final GroupLoadReceiver groupLoads;
+    private final RoleDriver keeper;
     private final RequestCounts requests;
     private volatile @Nullable PartitionDirective told;
     private volatile boolean diverged;
@@ -117,11 +117,11 @@ public final class Replica implements Applier.Listener {
         this.directory = directory;
         this.slot = new EngineSlot(opened.engine(), loop, this::onDamageRead);
         this.log = opened.log();
-        this.record = new ReplicaRecord(directory, identity, maintenance);
+        this.record = new ReplicaMetadataWriter(directory, identity, maintenance);
         this.history = new History(
                 services.settings().limits(), slot.appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
         this.lineage = new Lineage(history, log, opened.lineageBrokenAt());
-        this.keeper = new RoleKeeper(
+        this.keeper = new RoleDriver(
                 gpid,
                 loop,
                 history,
@@ -129,19 +129,19 @@ public final class Replica implements Applier.Listener {
                 this::perform,
                 this::onViewChanged,
                 this::onMember);
-        WriteRoom room = services.disks().room(directory.path());
+        DiskHeadroom room = services.disks().room(directory.path());
         this.health = new ReplicaHealth(services, gpid, loop, directory.path(), log, room, keeper);
         this.committedReads = new CommittedReads(slot, history, keeper::view, this::reportChanged);
         this.applier = new Applier(loop, maintenance, opened.engine(), this);
         this.hooks = services.loads().attach(new ReplicaLoadHost(this, services, directory.load()));
-        this.groupLoads = new GroupLoads(keeper, hooks);
+        this.groupLoads = new GroupLoadReceiver(keeper, hooks);
         this.writes = new ClientWrites(loop, keeper);
         this.storedEpochs =
                 new StoredEpochs(services, gpid, directory.epochs(), loop, slot, keeper, this::reportChanged);
         this.epochs = new PartitionEpochs(slot, history, writes, keeper, storedEpochs::find, onEpoch);
         this.learnResponder = new LearnResponder(
                 services, gpid, loop, log, history, lineage, slot, directory.shelf(), health::engineDamage, keeper);
-        this.prepares = new Prepares(loop, applier, health, services.incarnation(), keeper);
+        this.prepares = new PendingPrepares(loop, applier, health, services.incarnation(), keeper);
         this.flusher = new Flusher(
                 services.settings(),
                 maintenance,
@@ -156,7 +156,7 @@ public final class Replica implements Applier.Listener {
         this.swap = new EngineSwap(services, gpid, loop, directory, slot, keeper);
         this.engineRecovery = new EngineRecovery(
                 services, gpid, loop, directory, slot, log, applier, flusher, swap, keeper, this::onReadable);
-        this.upkeep = new Upkeep(
+        this.upkeep = new ReplicaMaintenance(
                 services,
                 gpid,
                 loop,
@@ -396,7 +396,7 @@ public final class Replica implements Applier.Listener {
         return diverged && view().role() == RoleName.LEARNER;
     }
 
-    GroupLoads groupLoads() {
+    GroupLoadReceiver groupLoads() {
         return groupLoads;
     }
 

@@ -5,20 +5,20 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
-import dev.sluice.replica.compaction.CompactionTurns;
+import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.epoch.stored.StoredEpochServices;
-import dev.sluice.replica.learn.CheckpointFetch;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.CheckpointDownloader;
 import dev.sluice.replica.learn.LearnServices;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
-import dev.sluice.replica.upkeep.UpkeepServices;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -50,16 +50,16 @@ public record ReplicaServices(
         Function<Path, MutationLog> logs,
         RpcClient rpc,
         Function<Path, Executor> maintenance,
-        CompactionTurns compactions,
+        CompactionSlots compactions,
         NodeCheckpoints saves,
         NodeScrubs scrubs,
-        Corruptions corruptions,
-        CheckpointShelf shelf,
-        CheckpointFetch fetch,
+        CorruptionTracker corruptions,
+        LearnerCheckpointStore shelf,
+        CheckpointDownloader fetch,
         LoadHooksFactory loads,
         Consumer<Gpid> endReaders,
         ReplicaSettings settings)
-        implements LearnServices, UpkeepServices, StoredEpochServices {
+        implements LearnServices, MaintenanceServices, StoredEpochServices {
     /** A scan batch, the longest kind of read, takes up to 5 s. */
     private static final long READERS_MS_MAX = 30_000;
 

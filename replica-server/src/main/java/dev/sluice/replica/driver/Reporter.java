@@ -12,8 +12,8 @@ import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
 import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.ReplicaRecord;
-import dev.sluice.replica.upkeep.Upkeep;
+import dev.sluice.replica.storage.ReplicaMetadataWriter;
+import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.util.function.Consumer;
@@ -29,9 +29,9 @@ public final class Reporter {
     private final History history;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final ReplicaRecord record;
+    private final ReplicaMetadataWriter record;
     private final LoadHooks loads;
-    private final Upkeep upkeep;
+    private final ReplicaMaintenance upkeep;
     private final StoredEpochs storedEpochs;
     private final RoleHost replica;
     private final Consumer<ReplicaReport> onReport;
@@ -43,9 +43,9 @@ public final class Reporter {
             History history,
             Lineage lineage,
             EngineSlot slot,
-            ReplicaRecord record,
+            ReplicaMetadataWriter record,
             LoadHooks loads,
-            Upkeep upkeep,
+            ReplicaMaintenance upkeep,
             StoredEpochs storedEpochs,
             RoleHost replica,
             Consumer<ReplicaReport> onReport) {

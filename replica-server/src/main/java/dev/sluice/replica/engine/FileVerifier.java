@@ -1,6 +1,6 @@
 package dev.sluice.replica.engine;
 
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -75,7 +75,7 @@ final class FileVerifier {
             }
             // A flipped bit in a footer may also read as an unsupported format or an invalid argument.
             throw new EngineException(
-                    OpenFiles.isExhaustion(e) ? EngineException.Kind.OTHER : EngineException.Kind.DAMAGE,
+                    FileDescriptorBudget.isExhaustion(e) ? EngineException.Kind.OTHER : EngineException.Kind.DAMAGE,
                     file + " fails verification: " + e.getMessage(),
                     e);
         }

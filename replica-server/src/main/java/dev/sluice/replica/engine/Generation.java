@@ -19,7 +19,7 @@ final class Generation {
     private final long id;
     private final ColumnFamilyHandle family;
     private final StallLimits stallLimits = new StallLimits();
-    private final Pins pins;
+    private final NativeRefCount pins;
     /** Size of the expired rows removed since the last compaction or restart. */
     private final AtomicLong expiredBytes = new AtomicLong();
 
@@ -27,7 +27,7 @@ final class Generation {
     Generation(long id, ColumnFamilyHandle family, Runnable freed) {
         this.id = id;
         this.family = family;
-        pins = new Pins(() -> {
+        pins = new NativeRefCount(() -> {
             family.close();
             freed.run();
         });
@@ -42,7 +42,7 @@ final class Generation {
         return family;
     }
 
-    Pins pins() {
+    NativeRefCount pins() {
         return pins;
     }
 

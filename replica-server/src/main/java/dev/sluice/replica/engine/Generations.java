@@ -18,7 +18,7 @@ import org.rocksdb.RocksDBException;
 final class Generations {
     private final Path directory;
     private final RocksDatabase database;
-    private final Pins databasePins;
+    private final NativeRefCount databasePins;
     /** All published generations that are not dropped, including the current one. */
     private final ConcurrentNavigableMap<Long, Generation> published = new ConcurrentSkipListMap<>();
 
@@ -33,7 +33,7 @@ final class Generations {
     Generations(Path directory, RocksDatabase database, long publishedLoadId) throws RocksDBException {
         this.directory = directory;
         this.database = database;
-        databasePins = new Pins(database::close);
+        databasePins = new NativeRefCount(database::close);
         long currentId = database.read(Fact.GENERATION);
         Optional<ServingOrder> recorded = database.readServingOrder();
         order = recorded.orElse(ServingOrder.EMPTY);

@@ -52,7 +52,7 @@ final class LevelCompaction {
 
     /** RocksDB moves files that overlap nothing down as they are, however small. */
     private static boolean isFragmented(List<LiveFileMetaData> files) {
-        return Waste.isFragmented(files.size(), sum(files, level -> true));
+        return SpaceAmplificationPolicy.isFragmented(files.size(), sum(files, level -> true));
     }
 
     private static long sum(List<LiveFileMetaData> files, IntPredicate levels) {

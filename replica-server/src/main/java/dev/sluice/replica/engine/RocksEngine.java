@@ -36,10 +36,10 @@ final class RocksEngine implements Engine {
     private final LevelCompaction compaction;
     private final Generations generations;
     private final Ingestion ingestion;
-    private final WasteSurvey waste;
+    private final SpaceAmplificationSurvey waste;
     private final FileVerifier verifier;
     /** Pinned by operations that span generations. All column family handles stay open until the last of them ends. */
-    private final Pins works;
+    private final NativeRefCount works;
 
     /** Held by a publish, its preparation and a checkpoint. A checkpoint must not contain an ingest without its published load id. */
     private final ReentrantLock publishing = new ReentrantLock();
@@ -64,9 +64,9 @@ final class RocksEngine implements Engine {
         lastCompaction = new CompactionMark(database.read(Fact.COMPACTED_FOR), database.read(Fact.COMPACTED_AT));
         generations = new Generations(directory, database, publishedLoadId);
         ingestion = new Ingestion(directory, database, generations, steps);
-        waste = new WasteSurvey(database);
+        waste = new SpaceAmplificationSurvey(database);
         verifier = new FileVerifier(directory, database);
-        works = new Pins(generations::close);
+        works = new NativeRefCount(generations::close);
         generations.current().liftStallLimitsIfCrowded(database.db());
     }
 

@@ -28,7 +28,7 @@ final class RocksSettings implements AutoCloseable {
     static final long TARGET_FILE_BYTES = 64L << 20;
 
     /**
-     * Files above the last level are compacted down after this time, however small. That reclaims what {@link Waste} cannot see,
+     * Files above the last level are compacted down after this time, however small. That reclaims what {@link SpaceAmplificationPolicy} cannot see,
      * such as a few large rows under their tombstones.
      */
     private static final long FILE_AGE_SECONDS_MAX = TimeUnit.DAYS.toSeconds(7);

@@ -21,7 +21,7 @@ final class RocksSnapshot implements EngineSnapshot {
     private final ReadOptions options;
     private final ReadOptions fromMemory;
     private final ReadOptions all;
-    private final Pins pins = new Pins(this::free);
+    private final NativeRefCount pins = new NativeRefCount(this::free);
 
     /** Takes over the caller's pin on {@code generation}. */
     RocksSnapshot(Path directory, RocksDatabase database, Generation generation) {

@@ -5,8 +5,8 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.mutation.MutationCodec;
+import dev.sluice.replica.replication.CatchUpRequest;
 import dev.sluice.replica.replication.LearnAnswer;
-import dev.sluice.replica.replication.LearnAsk;
 import dev.sluice.wire.internal.LearnKind;
 import dev.sluice.wire.internal.LearnReply;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class LearnReplies {
                 .setFirstPrepareDecree(firstPrepareDecree);
     }
 
-    static LearnReply checkpoint(CheckpointShelf.Contents contents) {
+    static LearnReply checkpoint(LearnerCheckpointStore.Contents contents) {
         return ok(LearnKind.CHECKPOINT)
                 .setCheckpointId(contents.id())
                 .setFiles(contents.files())
@@ -45,7 +45,7 @@ final class LearnReplies {
     }
 
     /** Returns the committed mutations for a learner; empty if the log starts too late or publishes a load that it has not staged. */
-    static List<Mutation> committedOf(List<Mutation> read, LearnAsk ask, long committed) {
+    static List<Mutation> committedOf(List<Mutation> read, CatchUpRequest ask, long committed) {
         List<Mutation> usable = new ArrayList<>();
         if (read.isEmpty() || read.get(0).decree() != ask.lastCommitted() + 1) {
             return usable;

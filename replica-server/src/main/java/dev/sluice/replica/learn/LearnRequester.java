@@ -145,7 +145,7 @@ public final class LearnRequester {
         return replica.isClosed() || learnId != newestLearnId;
     }
 
-    private void fetched(long learnId, CheckpointFetch.@Nullable Fetched fetched, @Nullable Throwable failure) {
+    private void fetched(long learnId, CheckpointDownloader.@Nullable Fetched fetched, @Nullable Throwable failure) {
         if (fetched == null) {
             Throwable why =
                     failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

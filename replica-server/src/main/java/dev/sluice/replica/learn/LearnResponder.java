@@ -5,14 +5,14 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
+import dev.sluice.replica.replication.CatchUpRequest;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.History;
-import dev.sluice.replica.replication.LearnAsk;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
@@ -60,7 +60,7 @@ public final class LearnResponder {
      *
      * @param lastCommittedBallot of the learner's last committed mutation; empty from releases that do not send it
      */
-    public record Request(LearnAsk ask, OptionalLong lastCommittedBallot) {
+    public record Request(CatchUpRequest ask, OptionalLong lastCommittedBallot) {
         public static Request of(LearnRequest request) {
             return new Request(
                     GroupMessages.ask(request),
@@ -100,7 +100,7 @@ public final class LearnResponder {
             responder.reply(GroupMessages.refusal(ErrorCode.ERR_INVALID_STATE, "closed"));
             return;
         }
-        LearnAsk ask = request.ask();
+        CatchUpRequest ask = request.ask();
         Optional<String> divergence = findDivergence(request);
         if (divergence.isPresent()) {
             LOG.warn("{}: {} has diverged: {}", gpid, ask.learner(), divergence.get());
@@ -120,7 +120,7 @@ public final class LearnResponder {
 
     /** Describes the conflict between the learner's committed mutations and this primary's, if there is one. */
     private Optional<String> findDivergence(Request request) {
-        LearnAsk ask = request.ask();
+        CatchUpRequest ask = request.ask();
         Role role = replica.role();
         // Only a primary that has committed its inherited mutations knows the whole history.
         if (request.lastCommittedBallot().isEmpty()
@@ -152,7 +152,7 @@ public final class LearnResponder {
         if (responder == null) {
             return;
         }
-        LearnAsk ask = effect.ask();
+        CatchUpRequest ask = effect.ask();
         switch (effect.lesson()) {
             case REFUSE ->
                 responder.reply(GroupMessages.refusal(
@@ -166,7 +166,7 @@ public final class LearnResponder {
         }
     }
 
-    private void teachLog(LearnAsk ask, Responder<LearnReply> responder) {
+    private void teachLog(CatchUpRequest ask, Responder<LearnReply> responder) {
         if (replica.isClosed()) {
             responder.fail(ErrorCode.ERR_INVALID_STATE);
             return;
@@ -191,7 +191,7 @@ public final class LearnResponder {
         return readings.values().stream().mapToLong(Reading::fromDecree).min().orElse(Long.MAX_VALUE);
     }
 
-    private void teachCheckpoint(LearnAsk ask, Responder<LearnReply> responder) {
+    private void teachCheckpoint(CatchUpRequest ask, Responder<LearnReply> responder) {
         String damage = engineDamage.get();
         if (!damage.isEmpty()) {
             responder.reply(GroupMessages.refusal(
@@ -243,7 +243,7 @@ public final class LearnResponder {
             return log.read(fromDecree, bytesMax);
         } catch (LogException e) {
             LOG.error("{}: the log cannot be read from {} on", gpid, fromDecree, e);
-            if (!replica.isClosed() && !OpenFiles.isExhaustion(e)) {
+            if (!replica.isClosed() && !FileDescriptorBudget.isExhaustion(e)) {
                 services.corruptions().onFound(gpid);
                 loop.execute(() -> replica.damaged(String.valueOf(e.getMessage())));
             }

@@ -8,8 +8,8 @@ public interface LearnServices extends StorageServices {
     RpcClient rpc();
 
     /** Holds the RocksDB checkpoints that learners download from this server. */
-    CheckpointShelf shelf();
+    LearnerCheckpointStore shelf();
 
     /** Downloads RocksDB checkpoints from primaries. */
-    CheckpointFetch fetch();
+    CheckpointDownloader fetch();
 }

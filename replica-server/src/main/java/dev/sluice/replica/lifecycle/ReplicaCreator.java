@@ -32,7 +32,7 @@ final class ReplicaCreator {
     private final EventLoop control;
     private final ReplicaTable table;
     private final ReplicaOpener opener;
-    private final Garbage garbage;
+    private final ReplicaDirectoryTrash garbage;
     private final Supplier<String> clusterId;
     private final Consumer<ReplicaReport> onReport;
     /**
@@ -51,7 +51,7 @@ final class ReplicaCreator {
             EventLoop control,
             ReplicaTable table,
             ReplicaOpener opener,
-            Garbage garbage,
+            ReplicaDirectoryTrash garbage,
             Supplier<String> clusterId,
             Consumer<ReplicaReport> onReport,
             boolean mayLackReplicas) {
@@ -170,7 +170,7 @@ final class ReplicaCreator {
             damage.noteAside();
             services.files().deleteTree(path);
         } else {
-            garbage.moveAside(damage.path(), Garbage.Kind.DAMAGED);
+            garbage.moveAside(damage.path(), ReplicaDirectoryTrash.Kind.DAMAGED);
             damage.noteAside();
         }
     }

@@ -20,7 +20,7 @@ final class ReplicaDiscovery {
 
     private final FileSystem files;
     private final String clusterId;
-    private final Garbage garbage;
+    private final ReplicaDirectoryTrash garbage;
     private final Map<Gpid, Found> found = new TreeMap<>();
     /** The reason for each directory that is left untouched. */
     private final Map<Path, String> leftAlone = new HashMap<>();
@@ -31,7 +31,7 @@ final class ReplicaDiscovery {
     /** A replica's directory and its stored identity. */
     record Found(ReplicaDirectory directory, ReplicaDirectory.Identity identity) {}
 
-    ReplicaDiscovery(FileSystem files, String clusterId, Garbage garbage) {
+    ReplicaDiscovery(FileSystem files, String clusterId, ReplicaDirectoryTrash garbage) {
         this.files = files;
         this.clusterId = clusterId;
         this.garbage = garbage;

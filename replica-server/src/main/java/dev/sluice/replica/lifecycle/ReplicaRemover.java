@@ -21,7 +21,7 @@ final class ReplicaRemover {
     private final EventLoop control;
     private final ReplicaTable table;
     private final ReplicaCloser closer;
-    private final Garbage garbage;
+    private final ReplicaDirectoryTrash garbage;
     private final Consumer<Gpid> onRemoved;
 
     ReplicaRemover(
@@ -29,7 +29,7 @@ final class ReplicaRemover {
             EventLoop control,
             ReplicaTable table,
             ReplicaCloser closer,
-            Garbage garbage,
+            ReplicaDirectoryTrash garbage,
             Consumer<Gpid> onRemoved) {
         this.services = services;
         this.control = control;
@@ -86,7 +86,7 @@ final class ReplicaRemover {
             LOG.warn("{}: what a load left is deleted with the rest", gpid, e);
         }
         try {
-            garbage.moveAside(path, Garbage.Kind.GIVEN_UP);
+            garbage.moveAside(path, ReplicaDirectoryTrash.Kind.GIVEN_UP);
             LOG.info("{}: given up, as the leader says (ballot {})", gpid, directive.getBallot());
         } catch (IOException e) {
             LOG.error("{}: {} cannot be renamed; the next start finds it again", gpid, path, e);

@@ -10,7 +10,7 @@ import dev.sluice.replica.driver.ReplicaLookup;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.rpc.GroupMessages;
-import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.EpochOrder;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -48,7 +48,7 @@ public final class Replicas implements ReplicaLookup {
     private final ReplicaServices services;
     private final EventLoop control;
     private final Supplier<String> clusterId;
-    private final Garbage garbage;
+    private final ReplicaDirectoryTrash garbage;
     private final ReplicaTable table = new ReplicaTable(this::onDirective);
     private final ReplicaOpener opener;
     private final ReplicaCreator newReplicas;
@@ -86,7 +86,7 @@ public final class Replicas implements ReplicaLookup {
         this.services = services;
         this.control = control;
         this.clusterId = clusterId;
-        this.garbage = new Garbage(
+        this.garbage = new ReplicaDirectoryTrash(
                 services.files(),
                 services.agreedClock(),
                 control,
@@ -111,7 +111,7 @@ public final class Replicas implements ReplicaLookup {
         return services.scrubs();
     }
 
-    public Corruptions corruptions() {
+    public CorruptionTracker corruptions() {
         return services.corruptions();
     }
 

@@ -22,16 +22,16 @@ final class LoadFiles {
 
     private final LoadHost host;
     private final NodeLoads node;
-    private final StagedMark disk;
+    private final StagedLoadStore disk;
     private @Nullable StagedSet staged;
 
     LoadFiles(LoadHost host, NodeLoads node) {
         this.host = host;
         this.node = node;
-        this.disk = new StagedMark(node.files(), host.loadDirectory());
+        this.disk = new StagedLoadStore(node.files(), host.loadDirectory());
     }
 
-    StagedMark disk() {
+    StagedLoadStore disk() {
         return disk;
     }
 
@@ -39,7 +39,7 @@ final class LoadFiles {
     MemberState find() {
         MemberState found = MemberState.idle();
         try {
-            StagedMark.Found newest = disk.findNewest().orElse(null);
+            StagedLoadStore.Found newest = disk.findNewest().orElse(null);
             if (newest == null) {
                 return found;
             }
@@ -50,7 +50,7 @@ final class LoadFiles {
                 node.ledger(host.loadDirectory()).restore(disk.staging(loadId).path(), disk.missingBytes(loadId));
             } else {
                 Manifest manifest = staged.manifest();
-                found = MemberState.foundStaged(loadId, Work.totals(manifest), newest.fullChecks());
+                found = MemberState.foundStaged(loadId, StagingAttempt.totals(manifest), newest.fullChecks());
                 StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(loadId));
                 node.desk().offer(host.gpid(), loadId, manifest.digest(), copy);
             }

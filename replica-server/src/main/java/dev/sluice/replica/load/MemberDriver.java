@@ -46,9 +46,9 @@ final class MemberDriver implements LoadHooks {
     private final LoadFiles files;
     private final GroupDriver group;
     private final SlotRequest slot;
-    private final ProgressTeller teller;
+    private final LoadProgressReporter teller;
     private MemberLoad load;
-    private @Nullable Work work;
+    private @Nullable StagingAttempt work;
     private Ballot ballot = Ballot.NONE;
     private long groupSequence;
     /** The source from which this replica downloads the load's files. */
@@ -63,7 +63,7 @@ final class MemberDriver implements LoadHooks {
         this.group = new GroupDriver(host, node::isRelayed, now -> place = now);
         this.slot = new SlotRequest(node.slots(), host.loop(), host.gpid().appId(), host.gpid() + "@" + host.self());
         this.load = MemberLoad.begin(files.find(), host);
-        this.teller = new ProgressTeller(host, node, group, () -> load, slot::ahead, this::giveWay);
+        this.teller = new LoadProgressReporter(host, node, group, () -> load, slot::ahead, this::giveWay);
         measure();
     }
 
@@ -173,7 +173,7 @@ final class MemberDriver implements LoadHooks {
         node.desk().withdraw(host.gpid(), load.state().loadId());
         group.close();
         teller.close();
-        Work running = work;
+        StagingAttempt running = work;
         if (running != null) {
             running.stop();
         }
@@ -185,7 +185,7 @@ final class MemberDriver implements LoadHooks {
 
     @Override
     public CompletableFuture<?> ended() {
-        Work running = work;
+        StagingAttempt running = work;
         return running == null ? CompletableFuture.completedFuture(null) : running.ended();
     }
 
@@ -263,8 +263,8 @@ final class MemberDriver implements LoadHooks {
         }
     }
 
-    private Work begin(LoadOrder order, long attempt, boolean verifies, Relay relay) {
-        Work begun = new Work(
+    private StagingAttempt begin(LoadOrder order, long attempt, boolean verifies, Relay relay) {
+        StagingAttempt begun = new StagingAttempt(
                 node,
                 host.gpid(),
                 host.self(),
@@ -280,7 +280,7 @@ final class MemberDriver implements LoadHooks {
     private Relay relay(LoadOrder fetched) {
         return new GroupRelay(
                 () -> place,
-                RelayDesk.transport(host, fetched.loadId(), fetched.manifestDigest()),
+                RelayFileServer.transport(host, fetched.loadId(), fetched.manifestDigest()),
                 node.clock(),
                 GroupRelay.PATIENCE_MS);
     }
@@ -313,8 +313,8 @@ final class MemberDriver implements LoadHooks {
         });
     }
 
-    private Work.Listener listener(long attempt, boolean verifies) {
-        return new Work.Listener() {
+    private StagingAttempt.Listener listener(long attempt, boolean verifies) {
+        return new StagingAttempt.Listener() {
             @Override
             public void onManifest(FileTotals totals) {
                 onWork(state -> state.onManifest(attempt, totals), "manifest read");

@@ -40,7 +40,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
 
     private final World world;
     private final Optional<PublicKey> publicKey;
-    private final DeathsAtWork deaths;
+    private final CrashLoopGuard deaths;
     private final TransferSlots slots;
     private final Downloader downloader;
     private final PartitionVerifier verifier;
@@ -55,7 +55,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private final AtomicLong changes = new AtomicLong();
     private final LoadCounts counts = new LoadCounts();
     private final RunningLoads running;
-    private final RelayDesk desk = new RelayDesk();
+    private final RelayFileServer desk = new RelayFileServer();
 
     /**
      * The environment in which a node's loads run.
@@ -131,7 +131,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         this.world = world;
         this.running = new RunningLoads(world.clock);
         this.publicKey = LoadSettings.publicKey(world.config);
-        this.deaths = new DeathsAtWork(world.files, world.atWork);
+        this.deaths = new CrashLoopGuard(world.files, world.atWork);
         this.slots = new TransferSlots(
                 deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
                 world.throttle.budget(),
@@ -147,7 +147,12 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
 
     /** The fault injection points before and after the durable steps of a load. */
     public static List<String> faultPoints() {
-        return List.of(Repacking.REPACKED, Work.BEFORE_STAGED, Work.STAGED, LoadFiles.BEFORE_DELETE, LoadFiles.DELETED);
+        return List.of(
+                Repacking.REPACKED,
+                StagingAttempt.BEFORE_STAGED,
+                StagingAttempt.STAGED,
+                LoadFiles.BEFORE_DELETE,
+                LoadFiles.DELETED);
     }
 
     /** Adds the commands that read and set the limits at run time. */
@@ -176,7 +181,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     }
 
     /** Serves this node's staged files to other members. */
-    public RelayDesk desk() {
+    public RelayFileServer desk() {
         return desk;
     }
 

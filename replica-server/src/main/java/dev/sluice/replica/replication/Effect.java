@@ -78,7 +78,7 @@ public sealed interface Effect {
     }
 
     /** Replies to a learn request: see {@link Lesson}. */
-    record Teach(long token, LearnAsk ask, Lesson lesson) implements Effect {
+    record Teach(long token, CatchUpRequest ask, Lesson lesson) implements Effect {
         @Override
         public void performOn(Handler handler) {
             handler.teach(this);
@@ -86,7 +86,7 @@ public sealed interface Effect {
     }
 
     /** Sends a learn request to the primary. Completes with {@link Role#onLearned}. */
-    record AskToLearn(LearnAsk ask, HostPort primary) implements Effect {
+    record AskToLearn(CatchUpRequest ask, HostPort primary) implements Effect {
         @Override
         public void performOn(Handler handler) {
             handler.askToLearn(this);

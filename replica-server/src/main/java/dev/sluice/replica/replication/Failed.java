@@ -7,12 +7,12 @@ import java.util.List;
  *
  * @param damaged it has all committed mutations, but some rows are unreadable; it resumes as primary if it is the only member
  */
-record Failed(Local local, Configuration configuration, String message, boolean damaged) implements Role {
-    static Step because(Local local, Configuration configuration, String message) {
+record Failed(RoleContext local, Configuration configuration, String message, boolean damaged) implements Role {
+    static Step because(RoleContext local, Configuration configuration, String message) {
         return new Step(new Failed(local, configuration, message, false), List.of(new Effect.Report()), message);
     }
 
-    static Step damaged(Local local, Configuration configuration, String message) {
+    static Step damaged(RoleContext local, Configuration configuration, String message) {
         return new Step(new Failed(local, configuration, message, true), List.of(new Effect.Report()), message);
     }
 
@@ -28,13 +28,13 @@ record Failed(Local local, Configuration configuration, String message, boolean 
 
     @Override
     public Step onDirective(Configuration wanted, long nowMs) {
-        if (!Succession.isNews(configuration, wanted)) {
+        if (!RoleSelector.isNews(configuration, wanted)) {
             return Step.stay(this);
         }
         if (wanted.learners().contains(local.self())
                 && wanted.primary() != null
                 && !local.self().equals(wanted.primary())) {
-            return Succession.of(local, wanted, true, nowMs);
+            return RoleSelector.of(local, wanted, true, nowMs);
         }
         if (damaged && isAlone(wanted)) {
             return Primary.takeOverDamaged(local, wanted, message, nowMs);

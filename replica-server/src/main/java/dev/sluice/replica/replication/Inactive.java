@@ -4,7 +4,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.replica.replication.PrepareAnswer.Outcome;
 
 /** The role of a replica that holds data but is not in the group: it has no directive yet, or was removed. */
-record Inactive(Local local, Configuration configuration) implements Role {
+record Inactive(RoleContext local, Configuration configuration) implements Role {
     @Override
     public RoleName name() {
         return RoleName.INACTIVE;
@@ -17,7 +17,9 @@ record Inactive(Local local, Configuration configuration) implements Role {
 
     @Override
     public Step onDirective(Configuration wanted, long nowMs) {
-        return Succession.isNews(configuration, wanted) ? Succession.of(local, wanted, false, nowMs) : Step.stay(this);
+        return RoleSelector.isNews(configuration, wanted)
+                ? RoleSelector.of(local, wanted, false, nowMs)
+                : Step.stay(this);
     }
 
     @Override

@@ -17,9 +17,9 @@ final class Learner implements Role {
     private static final long RETRY_MS = 300;
     private static final long SILENCE_MS = 2_000;
 
-    private final Local local;
+    private final RoleContext local;
     private final Configuration configuration;
-    private final Following following;
+    private final PrepareReceiver following;
     private long learnId;
     private boolean needsCheckpoint;
     private boolean asking;
@@ -29,17 +29,18 @@ final class Learner implements Role {
     private boolean askWhenWritten;
     private String message = "asks the primary";
 
-    private Learner(Local local, Configuration configuration, Following following, boolean needsCheckpoint) {
+    private Learner(
+            RoleContext local, Configuration configuration, PrepareReceiver following, boolean needsCheckpoint) {
         this.local = local;
         this.configuration = configuration;
         this.following = following;
         this.needsCheckpoint = needsCheckpoint;
     }
 
-    static Step begin(Local local, Configuration wanted, boolean needsCheckpoint, long nowMs, String why) {
+    static Step begin(RoleContext local, Configuration wanted, boolean needsCheckpoint, long nowMs, String why) {
         // Keep the uncommitted tail until the primary's mutations replace it: it may hold acknowledged writes that a
         // later election needs.
-        Learner learner = new Learner(local, wanted, new Following(local), needsCheckpoint);
+        Learner learner = new Learner(local, wanted, new PrepareReceiver(local), needsCheckpoint);
         List<Effect> effects = new ArrayList<>();
         effects.add(new Effect.Report());
         effects.add(learner.ask(nowMs));
@@ -63,7 +64,7 @@ final class Learner implements Role {
 
     @Override
     public Step onDirective(Configuration wanted, long nowMs) {
-        if (!Succession.isNews(configuration, wanted)) {
+        if (!RoleSelector.isNews(configuration, wanted)) {
             return Step.stay(this);
         }
         boolean samePrimary = Objects.equals(wanted.primary(), configuration.primary());
@@ -96,7 +97,7 @@ final class Learner implements Role {
             return Failed.because(local, wanted, "made a member, and needs a checkpoint")
                     .after(following.end(wanted.ballot()));
         }
-        return Succession.of(local, wanted, needsCheckpoint, nowMs).after(following.end(wanted.ballot()));
+        return RoleSelector.of(local, wanted, needsCheckpoint, nowMs).after(following.end(wanted.ballot()));
     }
 
     @Override
@@ -240,7 +241,7 @@ final class Learner implements Role {
         heardAtMs = nowMs;
         HostPort primary = requirePrimary(configuration.primary());
         return new Effect.AskToLearn(
-                new LearnAsk(
+                new CatchUpRequest(
                         local.self(),
                         configuration.ballot(),
                         Objects.requireNonNull(

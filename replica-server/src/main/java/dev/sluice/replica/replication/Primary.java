@@ -23,7 +23,7 @@ import java.util.List;
 final class Primary implements Role, Peer.Sender {
     private static final long COMMIT_POINT_DELAY_MS = 10;
 
-    private final Local local;
+    private final RoleContext local;
     private final Peers peers = new Peers();
     private final Proposals proposals;
     private final long firstOfBallot;
@@ -37,14 +37,14 @@ final class Primary implements Role, Peer.Sender {
     private boolean commitPointWanted;
     private long commitPointAtMs = -1;
 
-    private Primary(Local local, Configuration configuration, long firstOfBallot) {
+    private Primary(RoleContext local, Configuration configuration, long firstOfBallot) {
         this.local = local;
         this.proposals = new Proposals(local);
         this.configuration = configuration;
         this.firstOfBallot = firstOfBallot;
     }
 
-    static Step takeOver(Local local, Configuration wanted, long nowMs) {
+    static Step takeOver(RoleContext local, Configuration wanted, long nowMs) {
         History history = local.history();
         long uncommitted = history.prepared() - history.committed();
         Primary primary = new Primary(local, wanted, history.prepared() + 1);
@@ -59,7 +59,7 @@ final class Primary implements Role, Peer.Sender {
     }
 
     /** Becomes primary despite unreadable rows, because no other replica has the data. */
-    static Step takeOverDamaged(Local local, Configuration wanted, String damage, long nowMs) {
+    static Step takeOverDamaged(RoleContext local, Configuration wanted, String damage, long nowMs) {
         Step step = takeOver(local, wanted, nowMs);
         if (step.next() instanceof Primary primary) {
             primary.damage = damage;
@@ -91,11 +91,11 @@ final class Primary implements Role, Peer.Sender {
 
     @Override
     public Step onDirective(Configuration wanted, long nowMs) {
-        if (!Succession.isNews(configuration, wanted)) {
+        if (!RoleSelector.isNews(configuration, wanted)) {
             return Step.stay(this);
         }
         if (!local.self().equals(wanted.primary())) {
-            return Succession.of(local, wanted, false, nowMs).after(proposals.refuseAll());
+            return RoleSelector.of(local, wanted, false, nowMs).after(proposals.refuseAll());
         }
         if (configuration.ballot().next().isOlderThan(wanted.ballot())) {
             // There may have been another primary in between, so the recorded progress of the peers is invalid.
@@ -172,7 +172,7 @@ final class Primary implements Role, Peer.Sender {
         // secondary.
         Configuration heard = new Configuration(
                 prepare.ballot(), prepare.primary(), List.of(local.self()), List.of(), configuration.minReplicaCount());
-        Secondary secondary = new Secondary(local, heard, new Following(local));
+        Secondary secondary = new Secondary(local, heard, new PrepareReceiver(local));
         List<Effect> effects = proposals.refuseAll();
         effects.add(new Effect.Report());
         return new Step(secondary, List.of(), "prepare under ballot " + prepare.ballot() + " from " + prepare.primary())
@@ -224,7 +224,7 @@ final class Primary implements Role, Peer.Sender {
     }
 
     @Override
-    public Step onLearnAsked(long token, LearnAsk ask, long nowMs) {
+    public Step onLearnAsked(long token, CatchUpRequest ask, long nowMs) {
         long committed = local.history().committed();
         boolean refused = !serving
                 || !ask.ballot().equals(configuration.ballot())
@@ -257,7 +257,7 @@ final class Primary implements Role, Peer.Sender {
     }
 
     @Override
-    public Step onTaught(LearnAsk ask, long lastDecree, boolean all, long nowMs) {
+    public Step onTaught(CatchUpRequest ask, long lastDecree, boolean all, long nowMs) {
         if (!all || !configuration.isLearner(ask.learner(), ask.signature())) {
             return Step.stay(this);
         }

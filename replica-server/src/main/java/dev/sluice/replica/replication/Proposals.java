@@ -23,7 +23,7 @@ final class Proposals {
     /** Maximum batch size for evaluation, because each atomic operation may read from disk. */
     private static final int EVALUATED_MAX = 200;
 
-    private final Local local;
+    private final RoleContext local;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     /** Request tokens of the proposed but uncommitted mutations, by decree. */
     private final Map<Long, List<Long>> proposed = new TreeMap<>();
@@ -40,7 +40,7 @@ final class Proposals {
         }
     }
 
-    Proposals(Local local) {
+    Proposals(RoleContext local) {
         this.local = local;
     }
 

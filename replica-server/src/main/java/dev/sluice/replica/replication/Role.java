@@ -53,12 +53,12 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     Step onLogWritten(long sequence, long nowMs);
 
     /** Handles a learn request. */
-    default Step onLearnAsked(long token, LearnAsk ask, long nowMs) {
+    default Step onLearnAsked(long token, CatchUpRequest ask, long nowMs) {
         return Step.stay(this, new Effect.Teach(token, ask, Effect.Lesson.REFUSE));
     }
 
     /** Called after a learner was sent the log up to {@code lastDecree}; {@code all} if that included every committed mutation. */
-    default Step onTaught(LearnAsk ask, long lastDecree, boolean all, long nowMs) {
+    default Step onTaught(CatchUpRequest ask, long lastDecree, boolean all, long nowMs) {
         return Step.stay(this);
     }
 
@@ -94,6 +94,6 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
 
     /** Returns the initial role of a replica opened from disk: inactive until the leader sends a directive. */
     static Role found(HostPort self, History history, Limits limits) {
-        return new Inactive(new Local(self, history, limits), Configuration.NONE);
+        return new Inactive(new RoleContext(self, history, limits), Configuration.NONE);
     }
 }

@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The role of a member that logs and applies the primary's prepares. */
-record Secondary(Local local, Configuration configuration, Following following) implements Role {
+record Secondary(RoleContext local, Configuration configuration, PrepareReceiver following) implements Role {
     @Override
     public RoleName name() {
         return RoleName.SECONDARY;
@@ -21,7 +21,7 @@ record Secondary(Local local, Configuration configuration, Following following) 
 
     @Override
     public Step onDirective(Configuration wanted, long nowMs) {
-        if (!Succession.isNews(configuration, wanted)) {
+        if (!RoleSelector.isNews(configuration, wanted)) {
             return Step.stay(this);
         }
         HostPort self = local.self();
@@ -35,7 +35,7 @@ record Secondary(Local local, Configuration configuration, Following following) 
                     ended,
                     told ? "ballot " + wanted.ballot() + ", primary " + wanted.primary() : "");
         }
-        return Succession.of(local, wanted, false, nowMs).after(following.end(wanted.ballot()));
+        return RoleSelector.of(local, wanted, false, nowMs).after(following.end(wanted.ballot()));
     }
 
     @Override

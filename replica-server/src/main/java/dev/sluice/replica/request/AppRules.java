@@ -2,7 +2,7 @@ package dev.sluice.replica.request;
 
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.ValueFormat;
-import dev.sluice.replica.atomic.TableValues;
+import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 record AppRules(
         int partitionCount,
-        TableValues values,
+        TableValueCodec values,
         Denial denial,
         long slowQueryMs,
         long iterationMs,
@@ -75,7 +75,7 @@ record AppRules(
         int defaultTtl = (int) Math.min(Integer.MAX_VALUE, Math.max(0, number(envs, "default_ttl", 0)));
         return new AppRules(
                 partitions,
-                new TableValues(format(envs), defaultTtl),
+                new TableValueCodec(format(envs), defaultTtl),
                 Denial.of(envs.getOrDefault("replica.deny_client_request", "")),
                 number(envs, "replica.slow_query_threshold", -1),
                 number(envs, "replica.rocksdb_iteration_threshold_time_ms", -1),

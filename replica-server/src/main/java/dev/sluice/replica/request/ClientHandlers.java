@@ -38,7 +38,7 @@ public final class ClientHandlers implements AutoCloseable {
             long writeBytesMax,
             ReadLimits readLimits,
             LatencyMeter readLatency) {
-        Gates gates = new Gates(replicas, deniesClients, clock);
+        RequestThrottler gates = new RequestThrottler(replicas, deniesClients, clock);
         Admission admission = new Admission(lease, writeBytesMax);
         Scans scans = new Scans(clock, readLimits);
         WriteHandlers writes = new WriteHandlers(gates, admission, clock, self);

@@ -1,11 +1,11 @@
 package dev.sluice.replica.request;
 
-import dev.sluice.replica.atomic.TableValues;
+import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.replica.traffic.RequestCounts;
 import org.jspecify.annotations.Nullable;
 
 /** Filters out expired rows and counts them. */
-record LiveRows(TableValues values, long wallMs, RequestCounts counts) {
+record LiveRows(TableValueCodec values, long wallMs, RequestCounts counts) {
     /** Returns the stored value, or null if the row is absent or expired. */
     byte @Nullable [] of(byte @Nullable [] stored) {
         byte[] live = values.live(stored, wallMs);

@@ -2,7 +2,7 @@ package dev.sluice.replica.request;
 
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.time.Clock;
-import dev.sluice.replica.atomic.TableValues;
+import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.FilterType;
@@ -16,17 +16,23 @@ import java.util.List;
 /** Executes one multi_get on a hash key, for either a range or a list of sort keys. */
 final class MultiGet {
     private final MultiGetRequest request;
-    private final TableValues values;
+    private final TableValueCodec values;
     private final ReadLimits limits;
     private final Deadline deadline;
     private final LiveRows live;
-    private final ReplyRows memory;
+    private final ReplyMemoryReserver memory;
     private final List<KeyValue> found = new ArrayList<>();
     private final int countMax;
     private final long bytesMax;
     private long bytes;
 
-    MultiGet(MultiGetRequest request, AppRules rules, LiveRows live, ReadLimits limits, Clock clock, ReplyRows memory) {
+    MultiGet(
+            MultiGetRequest request,
+            AppRules rules,
+            LiveRows live,
+            ReadLimits limits,
+            Clock clock,
+            ReplyMemoryReserver memory) {
         this.memory = memory;
         this.request = request;
         this.values = rules.values();

@@ -49,7 +49,7 @@ final class ReadHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(ReadHandlers.class);
     private static final int ROWS_BETWEEN_LOOKS_AT_THE_CLOCK = 256;
 
-    private final Gates gates;
+    private final RequestThrottler gates;
     private final Admission admission;
     private final Clock clock;
     private final String server;
@@ -60,7 +60,7 @@ final class ReadHandlers {
     private final SlowQueries slowQueries = new SlowQueries();
 
     ReadHandlers(
-            Gates gates,
+            RequestThrottler gates,
             Admission admission,
             Clock clock,
             HostPort self,
@@ -80,27 +80,27 @@ final class ReadHandlers {
 
     /** Computes the reply to one kind of read. */
     private interface Reading<Q, R> {
-        R read(Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory);
+        R read(Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyMemoryReserver memory);
 
         /** Returns the reply if it needs no disk I/O, otherwise null. */
         default @Nullable R readFromMemory(
-                Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyRows memory) {
+                Replica replica, ReadableRows rows, AppRules rules, Q request, ReplyMemoryReserver memory) {
             return null;
         }
     }
 
     /** Reads a single row. A cached row is read on the calling thread, which is cheaper than a handoff to the pool. */
     private interface RowReading<R> extends Reading<Blob, R> {
-        R reply(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyRows memory);
+        R reply(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyMemoryReserver memory);
 
         @Override
-        default R read(Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyRows memory) {
+        default R read(Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyMemoryReserver memory) {
             return reply(replica, rules, rows.get(key.bytes()), memory);
         }
 
         @Override
         default @Nullable R readFromMemory(
-                Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyRows memory) {
+                Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyMemoryReserver memory) {
             byte[] stored = rows.getFromMemory(key.bytes());
             return stored == ReadableRows.NOT_IN_MEMORY ? null : reply(replica, rules, stored, memory);
         }
@@ -118,7 +118,7 @@ final class ReadHandlers {
             ToLongFunction<R> bytesOf,
             boolean isForeground,
             Replica replica,
-            Gate gate,
+            PartitionThrottles gate,
             Caller caller,
             RequestHeader header,
             Q request,
@@ -205,7 +205,7 @@ final class ReadHandlers {
             if (replica == null) {
                 return;
             }
-            Gate gate = gates.of(replica);
+            PartitionThrottles gate = gates.of(replica);
             Admission.Verdict verdict = admission.ofRead(replica.view(), gate.rules(), header);
             if (verdict == Admission.Verdict.SERVE) {
                 var read = new Read<>(
@@ -255,7 +255,7 @@ final class ReadHandlers {
             read.responder().fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             return true;
         }
-        ReplyRows memory = read.responder()::reserveReplyBytes;
+        ReplyMemoryReserver memory = read.responder()::reserveReplyBytes;
         @Nullable R reply;
         try {
             reply = fromMemory
@@ -328,7 +328,7 @@ final class ReadHandlers {
         return new LiveRows(rules.values(), clock.wallMs(), replica.requests());
     }
 
-    private ReadResponse get(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyRows memory) {
+    private ReadResponse get(Replica replica, AppRules rules, byte @Nullable [] stored, ReplyMemoryReserver memory) {
         Gpid gpid = replica.gpid();
         byte[] value = live(replica, rules).of(stored);
         if (value != null) {
@@ -391,7 +391,7 @@ final class ReadHandlers {
     }
 
     private BatchGetResponse batchGet(
-            Replica replica, ReadableRows rows, AppRules rules, BatchGetRequest request, ReplyRows memory) {
+            Replica replica, ReadableRows rows, AppRules rules, BatchGetRequest request, ReplyMemoryReserver memory) {
         Gpid gpid = replica.gpid();
         List<FullData> found = new ArrayList<>();
         LiveRows live = live(replica, rules);
@@ -417,7 +417,7 @@ final class ReadHandlers {
     }
 
     private MultiGetResponse multiGet(
-            Replica replica, ReadableRows rows, AppRules rules, MultiGetRequest request, ReplyRows memory) {
+            Replica replica, ReadableRows rows, AppRules rules, MultiGetRequest request, ReplyMemoryReserver memory) {
         Gpid gpid = replica.gpid();
         try (EngineSnapshot snapshot = rows.snapshot()) {
             return new MultiGet(request, rules, live(replica, rules), limits, clock, memory)

@@ -64,7 +64,7 @@ final class Scans implements AutoCloseable {
             ReadableRows rows,
             AppRules rules,
             GetScannerRequest request,
-            ReplyRows memory) {
+            ReplyMemoryReserver memory) {
         ScanResponse response = response(gpid);
         byte[] pattern = request.getHashKeyFilterPattern().bytes();
         if (request.getHashKeyFilterType() == null
@@ -94,7 +94,7 @@ final class Scans implements AutoCloseable {
         }
     }
 
-    ScanResponse goOn(Gpid gpid, Engine engine, AppRules rules, long contextId, ReplyRows memory) {
+    ScanResponse goOn(Gpid gpid, Engine engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
         Context context = take(contextId);
         ScanResponse response = response(gpid);
         if (context == null) {
@@ -147,7 +147,7 @@ final class Scans implements AutoCloseable {
     }
 
     private ScanResponse batch(
-            Context context, ScanResponse response, AppRules rules, int examineMax, ReplyRows memory) {
+            Context context, ScanResponse response, AppRules rules, int examineMax, ReplyMemoryReserver memory) {
         long limitMs = limits.iterationMs(rules);
         Deadline deadline = Deadline.after(limitMs == 0 ? BATCH_MS_MAX : Math.min(limitMs, BATCH_MS_MAX), clock);
         Batch batch = new Batch(context.countsOnly(), memory);
@@ -201,12 +201,12 @@ final class Scans implements AutoCloseable {
     /** The rows returned by one request. */
     private static final class Batch {
         private final boolean countsOnly;
-        private final ReplyRows memory;
+        private final ReplyMemoryReserver memory;
         private final List<KeyValue> rows = new ArrayList<>();
         private int count;
         private long bytes;
 
-        private Batch(boolean countsOnly, ReplyRows memory) {
+        private Batch(boolean countsOnly, ReplyMemoryReserver memory) {
             this.countsOnly = countsOnly;
             this.memory = memory;
         }

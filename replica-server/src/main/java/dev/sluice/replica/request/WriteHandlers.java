@@ -32,12 +32,12 @@ final class WriteHandlers {
     /** The decree in the reply to a write that never reached the log. */
     static final long NO_DECREE = -1;
 
-    private final Gates gates;
+    private final RequestThrottler gates;
     private final Admission admission;
     private final Clock clock;
     private final String server;
 
-    WriteHandlers(Gates gates, Admission admission, Clock clock, HostPort self) {
+    WriteHandlers(RequestThrottler gates, Admission admission, Clock clock, HostPort self) {
         this.gates = gates;
         this.admission = admission;
         this.clock = clock;
@@ -74,7 +74,7 @@ final class WriteHandlers {
             if (replica == null) {
                 return;
             }
-            Gate gate = gates.of(replica);
+            PartitionThrottles gate = gates.of(replica);
             Admission.Verdict verdict =
                     admission.ofWrite(replica.view(), gate.rules(), header, keyHash.applyAsLong(request));
             if (verdict == Admission.Verdict.SERVE) {

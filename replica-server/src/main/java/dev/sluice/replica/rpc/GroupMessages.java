@@ -7,8 +7,8 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.mutation.MutationCodec;
+import dev.sluice.replica.replication.CatchUpRequest;
 import dev.sluice.replica.replication.Configuration;
-import dev.sluice.replica.replication.LearnAsk;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.PrepareAnswer;
 import dev.sluice.replica.replication.PrepareAnswer.Outcome;
@@ -83,7 +83,7 @@ public final class GroupMessages {
                 reply.getLastCommittedDecree());
     }
 
-    public static LearnRequest request(Gpid gpid, LearnAsk ask, long stagedLoadId) {
+    public static LearnRequest request(Gpid gpid, CatchUpRequest ask, long stagedLoadId) {
         return new LearnRequest()
                 .setGpid(Wire.gpid(gpid))
                 .setBallot(ask.ballot().number())
@@ -96,8 +96,8 @@ public final class GroupMessages {
     }
 
     /** Decodes a learn request. Throws {@link IllegalArgumentException} if the learner is missing. */
-    public static LearnAsk ask(LearnRequest request) {
-        return new LearnAsk(
+    public static CatchUpRequest ask(LearnRequest request) {
+        return new CatchUpRequest(
                 Wire.hostPort(request.getLearner()),
                 new Ballot(request.getBallot()),
                 request.getSignature(),

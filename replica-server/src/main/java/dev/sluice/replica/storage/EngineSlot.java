@@ -19,7 +19,7 @@ public final class EngineSlot {
         this.epochs = new EpochSnapshots(clock);
         this.onDamage = onDamage;
         this.engine = engine;
-        this.watched = new WatchedEngine(engine, damage -> onDamage.accept(engine, damage));
+        this.watched = new CorruptionReportingEngine(engine, damage -> onDamage.accept(engine, damage));
     }
 
     /** The engine, which is closed while the slot is vacant. Thread-safe. */
@@ -44,7 +44,7 @@ public final class EngineSlot {
 
     void fill(Engine another) {
         engine = another;
-        watched = new WatchedEngine(another, damage -> onDamage.accept(another, damage));
+        watched = new CorruptionReportingEngine(another, damage -> onDamage.accept(another, damage));
         vacant = false;
     }
 

@@ -2,7 +2,7 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
@@ -39,7 +39,7 @@ public final class Flusher {
 
     private final ReplicaSettings settings;
     private final Executor maintenance;
-    private final WriteRoom room;
+    private final DiskHeadroom room;
     private final Gpid gpid;
     private final EventLoop loop;
     private final MutationLog log;
@@ -76,7 +76,7 @@ public final class Flusher {
     public Flusher(
             ReplicaSettings settings,
             Executor maintenance,
-            WriteRoom room,
+            DiskHeadroom room,
             Gpid gpid,
             EventLoop loop,
             MutationLog log,

@@ -2,7 +2,7 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
@@ -23,7 +23,7 @@ public final class ReplicaHealth {
     private final EventLoop loop;
     private final Path path;
     private final MutationLog log;
-    private final WriteRoom room;
+    private final DiskHeadroom room;
     private final RoleHost replica;
     private volatile String engineDamage = "";
     private volatile boolean failedByNode;
@@ -38,7 +38,7 @@ public final class ReplicaHealth {
             EventLoop loop,
             Path path,
             MutationLog log,
-            WriteRoom room,
+            DiskHeadroom room,
             RoleHost replica) {
         this.services = services;
         this.gpid = gpid;

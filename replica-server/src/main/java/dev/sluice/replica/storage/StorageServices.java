@@ -23,7 +23,7 @@ public interface StorageServices {
     /** Opens the log in a directory. */
     Function<Path, MutationLog> logs();
 
-    Corruptions corruptions();
+    CorruptionTracker corruptions();
 
     /** The executor for blocking work on the disk that holds the path. */
     Executor maintenance(Path path);

@@ -12,18 +12,18 @@ public final class RequestCounts {
     /** The size of a capacity unit. Each request costs at least one unit. */
     private static final long UNIT_BYTES = 4096;
 
-    private final Map<RequestKind, Tally> requests = tallies();
-    private final Map<RequestKind, Tally> bytes = tallies();
-    private final Tally readUnits = new Tally();
-    private final Tally writeUnits = new Tally();
-    private final Tally slowReads = new Tally();
-    private final Tally backupReads = new Tally();
-    private final Tally rowReads = new Tally();
-    private final Tally rowReadsFromMemory = new Tally();
-    private final Tally expiredRows = new Tally();
-    private final Tally filteredRows = new Tally();
-    private final Tally delayedWrites = new Tally();
-    private final Tally rejectedWrites = new Tally();
+    private final Map<RequestKind, RateCounter> requests = tallies();
+    private final Map<RequestKind, RateCounter> bytes = tallies();
+    private final RateCounter readUnits = new RateCounter();
+    private final RateCounter writeUnits = new RateCounter();
+    private final RateCounter slowReads = new RateCounter();
+    private final RateCounter backupReads = new RateCounter();
+    private final RateCounter rowReads = new RateCounter();
+    private final RateCounter rowReadsFromMemory = new RateCounter();
+    private final RateCounter expiredRows = new RateCounter();
+    private final RateCounter filteredRows = new RateCounter();
+    private final RateCounter delayedWrites = new RateCounter();
+    private final RateCounter rejectedWrites = new RateCounter();
     private long intervalBeganMs;
 
     /** Creates the counters; {@code nowMs} must come from the same clock as for {@link #onTick}. */
@@ -32,10 +32,10 @@ public final class RequestCounts {
     }
 
     /** Fully populated up front, so that threads only read the map. */
-    private static Map<RequestKind, Tally> tallies() {
-        Map<RequestKind, Tally> all = new EnumMap<>(RequestKind.class);
+    private static Map<RequestKind, RateCounter> tallies() {
+        Map<RequestKind, RateCounter> all = new EnumMap<>(RequestKind.class);
         for (RequestKind kind : RequestKind.values()) {
-            all.put(kind, new Tally());
+            all.put(kind, new RateCounter());
         }
         return all;
     }
@@ -112,52 +112,52 @@ public final class RequestCounts {
         }
     }
 
-    public Tally requests(RequestKind kind) {
+    public RateCounter requests(RequestKind kind) {
         return Objects.requireNonNull(requests.get(kind));
     }
 
     /** The bytes returned by reads, or the request bytes of writes. */
-    public Tally bytes(RequestKind kind) {
+    public RateCounter bytes(RequestKind kind) {
         return Objects.requireNonNull(bytes.get(kind));
     }
 
-    public Tally readUnits() {
+    public RateCounter readUnits() {
         return readUnits;
     }
 
-    public Tally writeUnits() {
+    public RateCounter writeUnits() {
         return writeUnits;
     }
 
-    public Tally slowReads() {
+    public RateCounter slowReads() {
         return slowReads;
     }
 
-    public Tally backupReads() {
+    public RateCounter backupReads() {
         return backupReads;
     }
 
-    public Tally rowReads() {
+    public RateCounter rowReads() {
         return rowReads;
     }
 
-    public Tally rowReadsFromMemory() {
+    public RateCounter rowReadsFromMemory() {
         return rowReadsFromMemory;
     }
 
-    public Tally expiredRows() {
+    public RateCounter expiredRows() {
         return expiredRows;
     }
 
-    public Tally filteredRows() {
+    public RateCounter filteredRows() {
         return filteredRows;
     }
 
-    public Tally delayedWrites() {
+    public RateCounter delayedWrites() {
         return delayedWrites;
     }
 
-    public Tally rejectedWrites() {
+    public RateCounter rejectedWrites() {
         return rejectedWrites;
     }
 

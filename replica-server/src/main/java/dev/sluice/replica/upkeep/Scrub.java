@@ -4,7 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.disk.OpenFiles;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
@@ -55,7 +55,7 @@ public final class Scrub {
     private long saveAtMs;
 
     Scrub(
-            UpkeepServices services,
+            MaintenanceServices services,
             Gpid gpid,
             EventLoop loop,
             ReplicaDirectory directory,
@@ -224,7 +224,7 @@ public final class Scrub {
         LOG.warn("{}: the scrub failed", gpid, failure);
         notBeforeMs = loop.nowMs() + DELAY_MS;
         String message = String.valueOf(failure.getMessage());
-        boolean isLogCorrupt = failure instanceof LogException && !OpenFiles.isExhaustion(failure);
+        boolean isLogCorrupt = failure instanceof LogException && !FileDescriptorBudget.isExhaustion(failure);
         boolean isCorrupt =
                 isLogCorrupt || (failure instanceof EngineException e && e.kind() == EngineException.Kind.DAMAGE);
         end(isCorrupt ? State.CORRUPT : State.FAILED, message);

@@ -38,13 +38,13 @@ class AtomicModelTest {
     @Property(tries = 300)
     void aRoundLeavesWhatOneOperationAfterTheOtherLeaves(@ForAll long seed) {
         Random random = new Random(seed);
-        TableValues values =
-                new TableValues(any(random, List.of(ValueFormat.values())), random.nextBoolean() ? 0 : DEFAULT_TTL);
+        TableValueCodec values =
+                new TableValueCodec(any(random, List.of(ValueFormat.values())), random.nextBoolean() ? 0 : DEFAULT_TTL);
         engine.clear();
         model.clear();
         for (int round = 0; round < 10; round++) {
             wallMs += random.nextInt(40_000);
-            RowsAhead ahead = new RowsAhead(key -> engine.get(text(key)));
+            PendingRowsOverlay ahead = new PendingRowsOverlay(key -> engine.get(text(key)));
             List<RowChange> all = new ArrayList<>();
             for (int i = random.nextInt(6); i >= 0; i--) {
                 List<RowChange> rows =
@@ -63,7 +63,7 @@ class AtomicModelTest {
         }
     }
 
-    private void assertSame(TableValues values) {
+    private void assertSame(TableValueCodec values) {
         for (String key : KEYS) {
             byte[] stored = values.live(engine.get(key), wallMs);
             Row row = live(key);
@@ -78,7 +78,7 @@ class AtomicModelTest {
         }
     }
 
-    private List<RowChange> increment(Random random, TableValues values, RowReader rows) {
+    private List<RowChange> increment(Random random, TableValueCodec values, RowReader rows) {
         String key = any(random, KEYS);
         long by = random.nextInt(3) == 0 ? Long.MAX_VALUE : random.nextInt(20) - 10;
         int expiry = expiry(random) - (random.nextInt(4) == 0 ? Integer.MAX_VALUE : 0);
@@ -103,7 +103,7 @@ class AtomicModelTest {
         return result;
     }
 
-    private List<RowChange> checked(Random random, TableValues values, RowReader rows) {
+    private List<RowChange> checked(Random random, TableValueCodec values, RowReader rows) {
         String key = any(random, KEYS);
         CasCheckType type = any(random, List.of(CasCheckType.values()));
         String operand = any(random, TEXTS);
@@ -178,7 +178,7 @@ class AtomicModelTest {
         return random.nextBoolean() ? 0 : StoredValue.expiryNow(wallMs) + random.nextInt(60) - 5;
     }
 
-    private int withDefault(int expiry, TableValues values) {
+    private int withDefault(int expiry, TableValueCodec values) {
         return expiry == 0 && values.defaultTtlSeconds() > 0
                 ? StoredValue.expiryNow(wallMs) + values.defaultTtlSeconds()
                 : expiry;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** A checked write keeps the checked value only if the reply needs it and has memory for it. */
 class CheckedWriteTest {
     private static final byte[] KEY = {0, 1, 'k'};
-    private static final TableValues VALUES = new TableValues(ValueFormat.V1, 0);
+    private static final TableValueCodec VALUES = new TableValueCodec(ValueFormat.V1, 0);
     private static final RowReader ROWS = key -> VALUES.stored(0, new byte[100], 0);
 
     @Test

@@ -107,7 +107,8 @@ class DataDirectoriesTest {
 
     @Test
     void aNodeTakesNoMoreReplicasThanItMayOpenFilesFor() throws IOException {
-        DataDirectories disks = DataDirectories.open(files, List.of(ONE, TWO), 10, new OpenFiles(1_024, () -> 500));
+        DataDirectories disks =
+                DataDirectories.open(files, List.of(ONE, TWO), 10, new FileDescriptorBudget(1_024, () -> 500));
 
         assertThat(place(disks, Map.of(), Map.of(ONE, 20L, TWO, 26L))).isEqualTo(ONE);
         assertThatThrownBy(() -> place(disks, Map.of(), Map.of(ONE, 21L, TWO, 26L)))
@@ -118,9 +119,9 @@ class DataDirectoriesTest {
 
     @Test
     void copiesOfEpochsLeaveAQuarterOfTheOpenFilesToTheReplicas() throws IOException {
-        new OpenFiles(1_024, () -> 749).requireSpareEngine();
+        new FileDescriptorBudget(1_024, () -> 749).requireSpareEngine();
 
-        assertThatThrownBy(new OpenFiles(1_024, () -> 750)::requireSpareEngine)
+        assertThatThrownBy(new FileDescriptorBudget(1_024, () -> 750)::requireSpareEngine)
                 .hasMessageContaining("750 of 1024 allowed files");
     }
 

@@ -13,7 +13,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.WireAddress;
@@ -53,7 +53,7 @@ final class GroupHandlersTest {
         GroupHandlers.register(
                 handlers,
                 node.replicas,
-                new CheckpointShelf(node.files, node.time, Throttle.NONE),
+                new LearnerCheckpointStore(node.files, node.time, Throttle.NONE),
                 request -> parts.apply(request),
                 Runnable::run);
         node.tell(GPID, 3, OneNode.OTHER, List.of(OneNode.SELF));

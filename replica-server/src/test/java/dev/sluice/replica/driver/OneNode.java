@@ -13,15 +13,15 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.atomic.RowReader;
-import dev.sluice.replica.compaction.CompactionTurns;
+import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
-import dev.sluice.replica.learn.CheckpointFetch;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.lifecycle.ReplicasTest;
@@ -30,7 +30,7 @@ import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.Prepare;
-import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
@@ -109,7 +109,7 @@ public final class OneNode implements Replicas.Listener {
     /** The envs of every app. */
     public Map<String, String> envs = Map.of("env", "value");
 
-    public CompactionTurns compactions = new CompactionTurns(time::execute, 1);
+    public CompactionSlots compactions = new CompactionSlots(time::execute, 1);
     public ReplicaSettings settings = ReplicaSettings.DEFAULT;
     public RpcClient network = new NoNetwork();
     public Replicas replicas;
@@ -168,9 +168,9 @@ public final class OneNode implements Replicas.Listener {
                 compactions,
                 ReplicasTest.noSaves(time),
                 new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs),
-                new Corruptions(time),
-                new CheckpointShelf(files, time, Throttle.NONE),
-                new CheckpointFetch(
+                new CorruptionTracker(time),
+                new LearnerCheckpointStore(files, time, Throttle.NONE),
+                new CheckpointDownloader(
                         network,
                         files,
                         (into, bytes) -> disks.ledger(into).reserve(into, bytes, 0),

@@ -131,13 +131,16 @@ final class EngineSpaceTest {
     @Test
     void filesWhoseEntriesAreNotLoadedYetAreNotTakenForEmpty() {
         long size = RocksSettings.TARGET_FILE_BYTES;
-        List<Waste.Table> tables = new ArrayList<>(Collections.nCopies(99, new Waste.Table(6, size, 0, 0, true)));
-        tables.add(new Waste.Table(5, size, 1_000_000, 0, true));
-        assertThat(Waste.find(tables, 0)).isEmpty();
-        tables.add(new Waste.Table(6, size, 1_000_000, 0, true));
-        assertThat(Waste.find(tables, 0)).isEmpty();
-        tables.add(new Waste.Table(0, size, 30_000_000, 0, true));
-        assertThat(Waste.find(tables, 0)).as("many small tombstones").isPresent();
+        List<SpaceAmplificationPolicy.Table> tables =
+                new ArrayList<>(Collections.nCopies(99, new SpaceAmplificationPolicy.Table(6, size, 0, 0, true)));
+        tables.add(new SpaceAmplificationPolicy.Table(5, size, 1_000_000, 0, true));
+        assertThat(SpaceAmplificationPolicy.find(tables, 0)).isEmpty();
+        tables.add(new SpaceAmplificationPolicy.Table(6, size, 1_000_000, 0, true));
+        assertThat(SpaceAmplificationPolicy.find(tables, 0)).isEmpty();
+        tables.add(new SpaceAmplificationPolicy.Table(0, size, 30_000_000, 0, true));
+        assertThat(SpaceAmplificationPolicy.find(tables, 0))
+                .as("many small tombstones")
+                .isPresent();
     }
 
     @Test

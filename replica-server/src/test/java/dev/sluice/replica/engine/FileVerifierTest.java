@@ -8,7 +8,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.testing.VirtualTime;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
@@ -130,7 +130,7 @@ class FileVerifierTest {
     }
 
     private void offerToLearner() throws IOException {
-        new CheckpointShelf(new LocalFileSystem(), new VirtualTime(), Throttle.NONE)
+        new LearnerCheckpointStore(new LocalFileSystem(), new VirtualTime(), Throttle.NONE)
                 .take(new Gpid(1, 0), new HostPort("127.0.0.1", 1), engine, directory.resolve("shelf"));
     }
 

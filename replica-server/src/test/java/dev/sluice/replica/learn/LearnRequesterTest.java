@@ -63,7 +63,8 @@ class LearnRequesterTest {
     }
 
     private static TBase<?, ?> checkpoint() {
-        return LearnReplies.checkpoint(new CheckpointShelf.Contents(1, List.of(new LearnFile("a.sst", 100, 0)), 10));
+        return LearnReplies.checkpoint(
+                new LearnerCheckpointStore.Contents(1, List.of(new LearnFile("a.sst", 100, 0)), 10));
     }
 
     private static final class Primary implements RpcClient {

@@ -17,7 +17,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
-import dev.sluice.replica.compaction.CompactionTurns;
+import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.LoadHooksFactory;
@@ -28,13 +28,13 @@ import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
-import dev.sluice.replica.learn.CheckpointFetch;
-import dev.sluice.replica.learn.CheckpointShelf;
+import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.storage.Corruptions;
+import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
@@ -244,12 +244,12 @@ public final class ReplicasTest {
                 directory -> SegmentedMutationLog.open(files, directory, LogOptions.DEFAULT, Runnable::run),
                 new NoNetwork(),
                 path -> maintenance,
-                new CompactionTurns(maintenance, 1),
+                new CompactionSlots(maintenance, 1),
                 noSaves(clock),
                 new NodeScrubs(clock, 0, 1 << 20, bytes -> 0),
-                new Corruptions(clock),
-                new CheckpointShelf(files, clock, Throttle.NONE),
-                new CheckpointFetch(
+                new CorruptionTracker(clock),
+                new LearnerCheckpointStore(files, clock, Throttle.NONE),
+                new CheckpointDownloader(
                         new NoNetwork(),
                         files,
                         (into, bytes) -> DiskSpaceReservations.of(files, into).reserve(into, bytes, 0),

@@ -298,7 +298,7 @@ final class MemberDriverTest {
     @Test
     void whatABegunLoadNeedsIsReservedAgainAtTheStartAndGivenBackWithIt() throws IOException {
         Manifest manifest = new Manifest(List.of(file("0.sst", 3), file("1.sst", 10), file("2.sst", 100)));
-        StagedMark mark = new StagedMark(files, DIRECTORY);
+        StagedLoadStore mark = new StagedLoadStore(files, DIRECTORY);
         files.createDirectories(DIRECTORY);
         mark.staging(4).prepare(manifest);
         write(mark.staging(4).path().resolve("0.sst"), 3);
@@ -472,7 +472,7 @@ final class MemberDriverTest {
     private Manifest stage(long loadId) throws IOException {
         byte[] content = "any".getBytes(UTF_8);
         Manifest manifest = new Manifest(List.of(new SstFile(new SstFileName("0.sst"), content.length, "")));
-        StagedMark mark = new StagedMark(files, DIRECTORY);
+        StagedLoadStore mark = new StagedLoadStore(files, DIRECTORY);
         files.createDirectories(DIRECTORY);
         mark.staging(loadId).prepare(manifest);
         try (FileSystem.File file =

@@ -29,7 +29,7 @@ final class LearnerTest {
 
     private final List<Mutation> committed = new ArrayList<>();
     private final List<Outcome> answers = new ArrayList<>();
-    private final List<LearnAsk> asked = new ArrayList<>();
+    private final List<CatchUpRequest> asked = new ArrayList<>();
     private final List<Mutation> appended = new ArrayList<>();
     private long lastAppend;
     private Role learner;

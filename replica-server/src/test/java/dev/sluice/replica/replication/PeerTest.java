@@ -25,7 +25,7 @@ final class PeerTest {
         assertThat(Peer.learner(ask(9, true), 8, null).countIfCaughtUp(1)).isFalse();
     }
 
-    private static LearnAsk ask(long committed, boolean needsCheckpoint) {
-        return new LearnAsk(LEARNER, new Ballot(5), 1, 9, committed, needsCheckpoint, 0);
+    private static CatchUpRequest ask(long committed, boolean needsCheckpoint) {
+        return new CatchUpRequest(LEARNER, new Ballot(5), 1, 9, committed, needsCheckpoint, 0);
     }
 }

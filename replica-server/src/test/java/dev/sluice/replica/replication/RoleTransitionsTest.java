@@ -228,8 +228,8 @@ class RoleTransitionsTest {
         return new PrepareAnswer(1, outcome, new Ballot(5), 4, 2);
     }
 
-    private static LearnAsk ask(long committed, boolean needsCheckpoint) {
-        return new LearnAsk(THIRD, new Ballot(5), 0, 9, committed, needsCheckpoint, 0);
+    private static CatchUpRequest ask(long committed, boolean needsCheckpoint) {
+        return new CatchUpRequest(THIRD, new Ballot(5), 0, 9, committed, needsCheckpoint, 0);
     }
 
     private static Mutation mutation(long decree, long ballot) {

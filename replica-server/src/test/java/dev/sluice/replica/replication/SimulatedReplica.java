@@ -249,7 +249,7 @@ final class SimulatedReplica implements Effect.Handler {
         if (asked == null) {
             return;
         }
-        LearnAsk ask = effect.ask();
+        CatchUpRequest ask = effect.ask();
         switch (effect.lesson()) {
             case REFUSE -> asked.accept(new LearnAnswer.Failed("refused"));
             case PREPARES -> asked.accept(new LearnAnswer.Log(List.of(), ask.lastCommitted() + 1));
@@ -258,7 +258,7 @@ final class SimulatedReplica implements Effect.Handler {
         }
     }
 
-    private void teachLog(LearnAsk ask, Consumer<LearnAnswer> asked) {
+    private void teachLog(CatchUpRequest ask, Consumer<LearnAnswer> asked) {
         long upTo = Math.min(history.committed(), ask.lastCommitted() + 5);
         if (!log.containsKey(ask.lastCommitted() + 1) || upTo <= ask.lastCommitted()) {
             asked.accept(new LearnAnswer.Installed(applied()));

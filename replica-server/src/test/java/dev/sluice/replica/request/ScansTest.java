@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the parts of section 5.9 that need time to pass, or rows stored in the wrong partition. */
 class ScansTest {
-    private static final ReplyRows UNLIMITED = bytes -> {};
+    private static final ReplyMemoryReserver UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
     private static final ReadLimits LIMITS = new ReadLimits(3_000, 30 << 20, 1_000, 30_000, 0);
     private static final int NOT_FOUND = 1;
@@ -208,7 +208,7 @@ class ScansTest {
     void aBatchEndsEarlyWhenMemoryIsShortAndTheScanLosesNoRow() {
         fill(5);
         AtomicInteger rowsLeft = new AtomicInteger(2);
-        ReplyRows scarce = bytes -> {
+        ReplyMemoryReserver scarce = bytes -> {
             if (rowsLeft.getAndDecrement() <= 0) {
                 throw LimitExceededException.temporary("no memory");
             }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Range reads that hit their time limit return a partial result, from which the client continues. */
 class TimeLimitsTest {
-    private static final ReplyRows UNLIMITED = bytes -> {};
+    private static final ReplyMemoryReserver UNLIMITED = bytes -> {};
     private static final Gpid GPID = new Gpid(1, 0);
     private static final int ROWS = 2_500;
     private static final byte[] HASH_KEY = {7};

@@ -7,7 +7,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.time.testing.VirtualTime;
-import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
@@ -53,7 +53,7 @@ final class FlusherTest {
             Flusher flusher = new Flusher(
                     ReplicaSettings.DEFAULT,
                     time::execute,
-                    new WriteRoom(),
+                    new DiskHeadroom(),
                     new Gpid(1, 0),
                     time,
                     log,
@@ -87,7 +87,7 @@ final class FlusherTest {
         try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
                 MutationLog log =
                         SegmentedMutationLog.open(files, DIRECTORY.resolve("log"), LogOptions.DEFAULT, Runnable::run)) {
-            WriteRoom room = new WriteRoom();
+            DiskHeadroom room = new DiskHeadroom();
             Flusher flusher = new Flusher(
                     ReplicaSettings.DEFAULT,
                     time::execute,
@@ -211,7 +211,7 @@ final class FlusherTest {
         return new Flusher(
                 settings,
                 time::execute,
-                new WriteRoom(),
+                new DiskHeadroom(),
                 new Gpid(1, 0),
                 time,
                 log,

@@ -6,7 +6,7 @@ import static dev.sluice.replica.driver.OneNode.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
-import dev.sluice.replica.compaction.CompactionTurns;
+import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.compaction.CompactionView.State;
 import dev.sluice.replica.compaction.ManualCompaction;
@@ -41,7 +41,7 @@ class ReplicaCompactionTest {
     @BeforeEach
     void start() throws IOException {
         node = new OneNode(DISK1);
-        node.compactions = new CompactionTurns(started::add, 1);
+        node.compactions = new CompactionSlots(started::add, 1);
         node.settings = withInterval(0);
         node.restart(false, false, DISK1);
     }
@@ -68,7 +68,7 @@ class ReplicaCompactionTest {
 
     @Test
     void aManualCompactionWaitsForTheAutomaticOneOfItsReplica() throws IOException {
-        node.compactions = new CompactionTurns(started::add, 2);
+        node.compactions = new CompactionSlots(started::add, 2);
         node.restart(false, false, DISK1);
         node.waste = "nine copies";
         tell(Map.of());
@@ -112,7 +112,7 @@ class ReplicaCompactionTest {
     void whatACrashCutShortBeginsAgain() throws IOException {
         tell(Map.of(TRIGGER, "7"));
         started.clear();
-        node.compactions = new CompactionTurns(started::add, 1);
+        node.compactions = new CompactionSlots(started::add, 1);
         node.restart(true, false, DISK1);
         tell(Map.of(TRIGGER, "7"));
         assertThat(started).hasSize(1);

@@ -3,7 +3,7 @@ package dev.sluice.replica.epoch.stored;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
-import dev.sluice.replica.disk.WriteRoom;
+import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -127,7 +127,7 @@ final class CopyEngine {
         }
     }
 
-    private WriteRoom room() {
+    private DiskHeadroom room() {
         return services.disks().room(path);
     }
 

@@ -14,8 +14,8 @@ import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.CorruptionReportingEngine;
 import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.WatchedEngine;
 import dev.sluice.wire.internal.EpochRowsRequest;
 import dev.sluice.wire.internal.KeptEpochReport;
 import dev.sluice.wire.internal.KeptEpochState;
@@ -333,7 +333,7 @@ final class EpochCopy {
 
     private Engine watch(Engine engine) {
         Engine[] watched = new Engine[1];
-        watched[0] = new WatchedEngine(
+        watched[0] = new CorruptionReportingEngine(
                 engine,
                 failure -> loop.execute(() -> {
                     if (!closed && watched[0].equals(stored)) {

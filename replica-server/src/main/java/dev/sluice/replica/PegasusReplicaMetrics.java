@@ -1,0 +1,258 @@
+package dev.sluice.replica;
+
+import dev.sluice.common.metrics.MetricEntity;
+import dev.sluice.common.metrics.MetricEntity.Figure;
+import dev.sluice.common.metrics.MetricEntitySource;
+import dev.sluice.common.metrics.ProcessMemory;
+import dev.sluice.replica.disk.DataDirectories;
+import dev.sluice.replica.disk.DiskStatus;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineFactory;
+import dev.sluice.replica.engine.EngineSize;
+import dev.sluice.replica.lifecycle.Replicas;
+import dev.sluice.replica.traffic.RateCounter;
+import dev.sluice.replica.traffic.RequestCounts;
+import dev.sluice.replica.traffic.RequestKind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Per-replica and per-disk metrics, under the names that Pegasus' tools query. */
+final class PegasusReplicaMetrics implements MetricEntitySource {
+    private static final Logger LOG = LoggerFactory.getLogger(PegasusReplicaMetrics.class);
+    private static final String APP = "replica*app.pegasus*";
+    private static final String REPLICA = "replica*eon.replica*";
+    private static final String NODE = "replica*eon.replica_stub*";
+    private static final double MB = 1 << 20;
+    /** The request kinds for which older tools also expect a per-node sum. */
+    private static final List<RequestKind> SUMMED =
+            List.of(RequestKind.GET, RequestKind.MULTI_GET, RequestKind.PUT, RequestKind.MULTI_PUT);
+
+    private final Replicas replicas;
+    private final DataDirectories disks;
+    private final EngineFactory engines;
+
+    PegasusReplicaMetrics(Replicas replicas, DataDirectories disks, EngineFactory engines) {
+        this.replicas = replicas;
+        this.disks = disks;
+        this.engines = engines;
+    }
+
+    /**
+     * A metric with both its current and its legacy name.
+     *
+     * @param older the legacy counter name, including its prefix
+     * @param olderValue the legacy value: a rate or recent count where {@code figure} is cumulative
+     */
+    private record Named(Figure figure, String older, double olderValue) {
+        static Named rate(String name, String older, String unit, String doc, RateCounter tally) {
+            return new Named(new Figure(name, tally.total(), true, unit, doc), older, tally.perSecond());
+        }
+
+        static Named count(String name, String older, String unit, String doc, RateCounter tally) {
+            return new Named(new Figure(name, tally.total(), true, unit, doc), older, tally.recent());
+        }
+
+        static Named gauge(String name, String older, String unit, String doc, double value) {
+            return new Named(new Figure(name, Math.ceil(value), false, unit, doc), older, value);
+        }
+    }
+
+    @Override
+    public List<MetricEntity> entities() {
+        List<MetricEntity> all = new ArrayList<>();
+        all.add(new MetricEntity(
+                "server",
+                "server",
+                Map.of(),
+                List.of(new Figure(
+                        "rdb_block_cache_mem_usage_bytes",
+                        engines.blockCacheBytesUsed(),
+                        false,
+                        "bytes",
+                        "What the block cache holds."))));
+        for (DiskStatus disk : disks.statuses()) {
+            String tag = disk.directory().tag();
+            all.add(new MetricEntity(
+                    "disk",
+                    "disk@" + tag,
+                    Map.of("tag", tag, "data_dir", disk.directory().path().toString()),
+                    List.of(
+                            new Figure(
+                                    "disk_capacity_total_mb",
+                                    Math.floor(disk.capacityBytes() / MB),
+                                    false,
+                                    "mega_bytes",
+                                    "Size of the disk."),
+                            new Figure(
+                                    "disk_capacity_avail_mb",
+                                    Math.floor(disk.availableBytes() / MB),
+                                    false,
+                                    "mega_bytes",
+                                    "Free on the disk."))));
+        }
+        for (Replica replica : sorted()) {
+            all.add(new MetricEntity(
+                    "replica",
+                    "replica@" + replica.gpid(),
+                    Map.of(
+                            "table_id", Integer.toString(replica.gpid().appId()),
+                            "partition_id", Integer.toString(replica.gpid().partitionIndex())),
+                    of(replica).stream().map(Named::figure).toList()));
+        }
+        return all;
+    }
+
+    @Override
+    public Map<String, Double> counters() {
+        Map<String, Double> counters = new TreeMap<>();
+        for (Replica replica : sorted()) {
+            for (Named named : of(replica)) {
+                counters.put(named.older() + "@" + replica.gpid(), named.olderValue());
+            }
+            for (RequestKind kind : SUMMED) {
+                counters.merge(
+                        APP + kind.word() + "_qps",
+                        replica.requests().requests(kind).perSecond(),
+                        Double::sum);
+                counters.merge(
+                        APP + kind.word() + "_bytes",
+                        replica.requests().bytes(kind).perSecond(),
+                        Double::sum);
+            }
+        }
+        double total =
+                disks.statuses().stream().mapToLong(DiskStatus::capacityBytes).sum() / MB;
+        double available =
+                disks.statuses().stream().mapToLong(DiskStatus::availableBytes).sum() / MB;
+        counters.put(NODE + "disk.capacity.total(MB)", Math.floor(total));
+        counters.put(NODE + "disk.available.total(MB)", Math.floor(available));
+        counters.put(NODE + "disk.available.total.ratio", total == 0 ? 0 : Math.floor(available * 100 / total));
+        counters.put("replica*server*memused.res(MB)", (double) ProcessMemory.residentMb());
+        counters.put(APP + "rdb.block_cache.memory_usage", (double) engines.blockCacheBytesUsed());
+        return counters;
+    }
+
+    private List<Replica> sorted() {
+        return replicas.all().stream()
+                .sorted(Comparator.comparing(Replica::gpid))
+                .toList();
+    }
+
+    private static List<Named> of(Replica replica) {
+        RequestCounts counts = replica.requests();
+        List<Named> all = new ArrayList<>();
+        for (RequestKind kind : RequestKind.values()) {
+            String word = kind.word();
+            all.add(Named.rate(
+                    word + "_requests", APP + word + "_qps", "requests", "Requests answered.", counts.requests(kind)));
+            if (kind.hasBytes()) {
+                all.add(Named.rate(
+                        word + "_bytes", APP + word + "_bytes", "bytes", "Bytes read or written.", counts.bytes(kind)));
+            }
+        }
+        all.add(Named.count(
+                "read_capacity_units",
+                APP + "recent.read.cu",
+                "capacity_units",
+                "Reads, each as often as it began 4 KiB.",
+                counts.readUnits()));
+        all.add(Named.count(
+                "write_capacity_units",
+                APP + "recent.write.cu",
+                "capacity_units",
+                "Writes, each as often as it began 4 KiB.",
+                counts.writeUnits()));
+        all.add(Named.count(
+                "abnormal_read_requests",
+                APP + "recent.abnormal.count",
+                "requests",
+                "Reads that took longer than their app allows.",
+                counts.slowReads()));
+        all.add(Named.count(
+                "rdb_block_cache_hit_count",
+                APP + "rdb.block_cache.hit_count",
+                "reads",
+                "Reads of one row that memory could answer.",
+                counts.rowReadsFromMemory()));
+        all.add(Named.count(
+                "rdb_block_cache_total_count",
+                APP + "rdb.block_cache.total_count",
+                "reads",
+                "Reads of one row.",
+                counts.rowReads()));
+        all.add(Named.count(
+                "read_expired_values",
+                APP + "recent.expire.count",
+                "values",
+                "Rows that reads met and that have expired.",
+                counts.expiredRows()));
+        all.add(Named.count(
+                "read_filtered_values",
+                APP + "recent.filter.count",
+                "values",
+                "Rows that reads left out, since their keys were not asked for.",
+                counts.filteredRows()));
+        all.add(Named.rate(
+                "backup_requests",
+                REPLICA + "backup_request_qps",
+                "requests",
+                "Reads that a client sent to a secondary, too.",
+                counts.backupReads()));
+        all.add(Named.count(
+                "throttling_delayed_write_requests",
+                REPLICA + "recent.write.throttling.delay.count",
+                "requests",
+                "Writes that waited, since their app writes more than it may.",
+                counts.delayedWrites()));
+        all.add(Named.count(
+                "throttling_rejected_write_requests",
+                REPLICA + "recent.write.throttling.reject.count",
+                "requests",
+                "Writes that were refused, since their app writes more than it may.",
+                counts.rejectedWrites()));
+        addSizes(replica, all);
+        return all;
+    }
+
+    /** Adds nothing while the engine is closed or being replaced. */
+    private static void addSizes(Replica replica, List<Named> all) {
+        EngineSize size;
+        long rows;
+        try {
+            size = replica.engine().size();
+            rows = replica.engine().rowsGuess();
+        } catch (EngineException e) {
+            LOG.debug("{}: its engine has no figures now", replica.gpid(), e);
+            return;
+        }
+        all.add(Named.gauge(
+                "rdb_total_sst_size_mb",
+                APP + "disk.storage.sst(MB)",
+                "mega_bytes",
+                "Size of the tables on the disk.",
+                size.tableBytes() / MB));
+        all.add(Named.gauge(
+                "rdb_total_sst_files", APP + "disk.storage.sst.count", "files", "Tables on the disk.", (double)
+                        size.tables()));
+        all.add(Named.gauge(
+                "rdb_estimated_keys", APP + "rdb.estimate_num_keys", "keys", "Rows, about.", (double) rows));
+        all.add(Named.gauge(
+                "rdb_memtable_mem_usage_bytes",
+                APP + "rdb.memtable.memory_usage",
+                "bytes",
+                "Memory of rows that are not flushed.",
+                (double) size.memtableBytes()));
+        all.add(Named.gauge(
+                "rdb_index_and_filter_blocks_mem_usage_bytes",
+                APP + "rdb.index_and_filter_blocks.memory_usage",
+                "bytes",
+                "Memory of indexes and filters outside the block cache.",
+                (double) size.indexBytes()));
+    }
+}

@@ -1,0 +1,118 @@
+package dev.sluice.replica;
+
+import dev.sluice.common.metrics.Metrics;
+import dev.sluice.replica.disk.DataDirectories;
+import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.FileDescriptorBudget;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.lifecycle.Replicas;
+import dev.sluice.replica.load.NodeLoads;
+import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.storage.CorruptionTracker;
+import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.upkeep.NodeScrubs;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Registers the metrics of a replica server for its replicas, disks, loads and transfers. */
+final class ReplicaServerMetrics {
+    private ReplicaServerMetrics() {}
+
+    static void register(
+            Metrics metrics,
+            Replicas replicas,
+            AgreedClock clock,
+            NodeLoads loads,
+            NodeThrottle throttle,
+            DataDirectories disks,
+            FileDescriptorBudget openFiles) {
+        metrics.gauge(
+                "total_replicas", "Replicas of this node.", () -> replicas.all().size());
+        metrics.gauge(
+                "replicas_max",
+                "Replicas for which the limit of open files is enough; this node takes no more.",
+                openFiles::replicasMax);
+        metrics.gauge(
+                "log_unflushed_bytes",
+                "Bytes in the logs of this node's replicas that no flush has made durable yet: a restart replays them.",
+                disks::unflushedBytes);
+        metrics.gauge(
+                "clock_offset_ms",
+                "How far this server's wall clock is ahead of the meta leader's; negative if behind, 0 if unknown.",
+                () -> clock.offsetMs().orElse(0));
+        metrics.gauge(
+                "age_deletion_paused",
+                "1 while this server deletes nothing by age, because other servers do not confirm its wall clock.",
+                () -> clock.agreedMs().isPresent() ? 0 : 1);
+        for (RoleName role : RoleName.values()) {
+            metrics.gauge(
+                    "replicas",
+                    "Replicas of this node by role.",
+                    () -> replicas.all().stream()
+                            .filter(replica -> replica.view().role() == role)
+                            .count(),
+                    "role",
+                    role.name().toLowerCase(Locale.ROOT));
+        }
+        for (DataDirectory directory : disks.usable()) {
+            metrics.gauge(
+                    "disk_reserved_bytes",
+                    "Bytes of a disk that are promised to loads and learning, and not written yet.",
+                    disks.ledger(directory.path())::reservedBytes,
+                    "directory",
+                    directory.tag());
+            metrics.gauge(
+                    "disk_size_bytes",
+                    "Size of a disk.",
+                    () -> disks.status(directory).capacityBytes(),
+                    "directory",
+                    directory.tag());
+            metrics.gauge(
+                    "disk_available_bytes",
+                    "Bytes that are free on a disk.",
+                    () -> disks.status(directory).availableBytes(),
+                    "directory",
+                    directory.tag());
+        }
+        registerScrubs(metrics, replicas);
+        loads.registerMeters(metrics);
+        throttle.registerMeters(metrics);
+    }
+
+    private static void registerScrubs(Metrics metrics, Replicas replicas) {
+        NodeScrubs scrubs = replicas.scrubs();
+        CorruptionTracker corruptions = replicas.corruptions();
+        metrics.gauge(
+                "scrub_interval_seconds",
+                "Configured time between two scrubs of a replica; 0 if scrubs run only on request.",
+                () -> scrubs.intervalMs() / 1000.0);
+        metrics.gauge(
+                "scrub_age_seconds",
+                "Longest time that a member on this server has gone without a completed scrub.",
+                () -> members(replicas).mapToLong(Replica::scrubAgeMs).max().orElse(0) / 1000.0);
+        metrics.gauge(
+                "scrub_last_completed_timestamp_seconds",
+                "When the latest scrub of a member on this server completed, in seconds since 1970; 0 if none has.",
+                () -> members(replicas)
+                                .mapToLong(Replica::scrubCompletedMs)
+                                .max()
+                                .orElse(0)
+                        / 1000.0);
+        metrics.counter("scrubs_completed", "Scrubs of replicas that found no corruption.", scrubs::completed);
+        metrics.counter("scrub_bytes", "Bytes that scrubs have read, approximately.", scrubs::bytesRead);
+        metrics.counter("replica_corruptions", "Replicas that were found corrupt.", corruptions::found);
+        metrics.counter(
+                "replica_repairs", "Corrupt replicas that were repaired on this server.", corruptions::repaired);
+        metrics.gauge(
+                "replica_corruption_last_timestamp_seconds",
+                "When this process last found a replica corrupt, in seconds since 1970; 0 if it has not.",
+                () -> corruptions.lastFoundMs() / 1000.0);
+        metrics.gauge("corrupt_replicas", "Corrupt replicas that are not repaired yet.", corruptions::unrepaired);
+    }
+
+    private static Stream<Replica> members(Replicas replicas) {
+        return replicas.all().stream()
+                .filter(replica -> replica.view().isPrimary() || replica.view().role() == RoleName.SECONDARY);
+    }
+}

@@ -1,0 +1,54 @@
+package dev.sluice.replica.disk;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects disk writes that stall for seconds. It reports once when the stalls begin and once after a minute without any, so a disk that
+ * stalls every few seconds is reported only once.
+ */
+public final class SlowDiskDetector {
+    private static final long LONG_MS = 2_000;
+    private static final long CALM_MS = 60_000;
+
+    private final DataDirectory directory;
+    private boolean slow;
+    private long lastSlowMs;
+    private long longestMs;
+
+    public SlowDiskDetector(DataDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** True from the first stall until a minute after the last. */
+    public boolean isSlow() {
+        return slow;
+    }
+
+    /**
+     * Takes a sample; called about once a second.
+     *
+     * @param waitedMs how long the current log write on this disk has been waiting
+     * @return the message to log, or null if nothing has changed
+     */
+    public @Nullable String look(long nowMs, long waitedMs) {
+        if (waitedMs >= LONG_MS) {
+            boolean begins = !slow;
+            slow = true;
+            lastSlowMs = nowMs;
+            longestMs = begins ? waitedMs : Math.max(longestMs, waitedMs);
+            return begins
+                    ? "Data directory " + directory
+                            + " makes writes wait: the log of a replica there could not be written for "
+                            + waitedMs
+                            + " ms. Writes to all partitions with a replica there are as slow; find out what else"
+                            + " uses the disk, and whether it is failing"
+                    : null;
+        }
+        if (slow && nowMs - lastSlowMs >= CALM_MS) {
+            slow = false;
+            return "Data directory " + directory + " takes writes in time again, for " + CALM_MS / 1000
+                    + " s now; the longest wait was " + longestMs + " ms";
+        }
+        return null;
+    }
+}

@@ -1,0 +1,48 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.replica.atomic.AtomicWrite;
+import dev.sluice.replica.atomic.RowReader;
+import dev.sluice.replica.mutation.Change.RowChange;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** A write that awaits its result, with its completion callback. Confined to the replica's event loop. */
+final class PendingClientWrite {
+    private final @Nullable AtomicWrite operation;
+    private final BiConsumer<@Nullable Long, ErrorCode> done;
+    private boolean evaluated;
+
+    /** Creates a pending write; {@code operation} is null unless it is an atomic operation. */
+    PendingClientWrite(@Nullable AtomicWrite operation, BiConsumer<@Nullable Long, ErrorCode> done) {
+        this.operation = operation;
+        this.done = done;
+    }
+
+    @Nullable
+    AtomicWrite operation() {
+        return operation;
+    }
+
+    List<RowChange> evaluate(RowReader rows, long wallMs) {
+        evaluated = true;
+        return Objects.requireNonNull(operation, "only operations are evaluated")
+                .evaluate(rows, wallMs);
+    }
+
+    void committed(long decree) {
+        done.accept(decree, ErrorCode.ERR_OK);
+    }
+
+    /**
+     * Fails the write. An evaluated atomic operation may be in the log and still take effect, so its client gets no reply and times out
+     * instead of retrying. All other writes are safe to retry.
+     */
+    void refuse(ErrorCode error) {
+        if (!evaluated) {
+            done.accept(null, error);
+        }
+    }
+}

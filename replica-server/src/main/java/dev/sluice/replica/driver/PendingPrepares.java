@@ -1,0 +1,78 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.Responder;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.Prepare;
+import dev.sluice.replica.replication.PrepareAnswer;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.wire.internal.PrepareReply;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Tracks the received prepares that still await a reply. Confined to the replica's event loop. */
+final class PendingPrepares {
+    private final EventLoop loop;
+    private final Applier applier;
+    private final ReplicaHealth health;
+    private final long incarnation;
+    private final RoleHost replica;
+    private final Map<Long, Responder<PrepareReply>> unanswered = new HashMap<>();
+    private long lastToken;
+
+    PendingPrepares(EventLoop loop, Applier applier, ReplicaHealth health, long incarnation, RoleHost replica) {
+        this.loop = loop;
+        this.applier = applier;
+        this.health = health;
+        this.incarnation = incarnation;
+        this.replica = replica;
+    }
+
+    void onPrepare(Prepare prepare, Responder<PrepareReply> responder) {
+        if (replica.isClosed()) {
+            responder.fail(ErrorCode.ERR_INVALID_STATE);
+            return;
+        }
+        long token = ++lastToken;
+        unanswered.put(token, responder);
+        try {
+            replica.perform(replica.role().onPrepare(token, prepare, loop.nowMs()));
+        } catch (RuntimeException | Error e) {
+            unanswered.remove(token); // the caller sends the error reply
+            throw e;
+        }
+    }
+
+    void answer(Effect.Answer effect) {
+        if (applier.isBehind() && effect.answer().outcome() == PrepareAnswer.Outcome.OK) {
+            // Backpressure: delay the reply so that the primary sends no faster than this replica applies.
+            applier.afterwards(() -> answerNow(effect));
+        } else {
+            answerNow(effect);
+        }
+    }
+
+    private void answerNow(Effect.Answer effect) {
+        Responder<PrepareReply> responder = unanswered.remove(effect.token());
+        if (responder == null) {
+            return;
+        }
+        if (health.diskFails()) {
+            // Appear unreachable, so that the group continues without this replica. Otherwise it would block writes
+            // forever.
+            responder.fail(ErrorCode.ERR_DISK_INSUFFICIENT);
+        } else {
+            responder.reply(GroupMessages.reply(effect.answer(), health.isNearlyFull(), incarnation));
+        }
+    }
+
+    /** Fails all pending prepares, whose replies wait for mutations that will not be applied. */
+    void refuse() {
+        unanswered.values().forEach(responder -> responder.fail(ErrorCode.ERR_INVALID_STATE));
+        unanswered.clear();
+    }
+}

@@ -1,0 +1,175 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.replication.Configuration;
+import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleHost;
+import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.replication.Step;
+import dev.sluice.wire.internal.AppDescription;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds a replica's current {@link Role}, dispatches its effects and publishes the resulting view. Confined to the replica's event loop,
+ * except that any thread may read the view.
+ */
+final class RoleDriver implements RoleHost {
+    private static final Logger LOG = LoggerFactory.getLogger(RoleDriver.class);
+
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final History history;
+    private final Consumer<Effect> performer;
+    private final Runnable onViewChanged;
+    private final Runnable onMember;
+    private Role role;
+    private @Nullable AppDescription app;
+    private volatile ReplicaView view;
+    private volatile boolean closed;
+
+    /** @param onMember runs when the replica has become primary or secondary */
+    RoleDriver(
+            Gpid gpid,
+            EventLoop loop,
+            History history,
+            Role found,
+            Consumer<Effect> performer,
+            Runnable onViewChanged,
+            Runnable onMember) {
+        this.gpid = gpid;
+        this.loop = loop;
+        this.history = history;
+        this.performer = performer;
+        this.onViewChanged = onViewChanged;
+        this.onMember = onMember;
+        this.role = found;
+        this.view = seen(false);
+    }
+
+    @Override
+    public Role role() {
+        return role;
+    }
+
+    @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Thread-safe. */
+    ReplicaView view() {
+        return view;
+    }
+
+    /** The app description from the latest directive; null before the first. */
+    @Nullable
+    AppDescription app() {
+        return app;
+    }
+
+    /** Applies a configuration from the leader. Returns false if it is ignored because its ballot is old or the replica is closed. */
+    boolean onDirective(Configuration wanted, AppDescription described) {
+        if (closed) {
+            return false;
+        }
+        if (wanted.ballot().isOlderThan(role.configuration().ballot())) {
+            LOG.debug(
+                    "{}: directive of ballot {} is old, at {}",
+                    gpid,
+                    wanted.ballot(),
+                    role.configuration().ballot());
+            return false;
+        }
+        app = described;
+        perform(role.onDirective(wanted, loop.nowMs()));
+        return true;
+    }
+
+    /** Called when the leader's full list of directives omits this replica. */
+    void onNotNamed() {
+        if (!closed && role.name() != RoleName.INACTIVE && role.name() != RoleName.ERROR) {
+            perform(role.onDirective(role.configuration().withoutAnyone(), loop.nowMs()));
+        }
+    }
+
+    void onTick() {
+        perform(role.onTick(loop.nowMs()));
+    }
+
+    @Override
+    public void fail(String message) {
+        if (!closed) {
+            perform(role.onFailure(message, loop.nowMs()));
+        }
+    }
+
+    @Override
+    public void damaged(String message) {
+        if (!closed) {
+            LOG.error("{}: damaged: {}", gpid, message);
+            perform(role.onDamage(message, loop.nowMs()));
+        }
+    }
+
+    @Override
+    public void perform(Step step) {
+        Role before = role;
+        role = step.next();
+        if (!step.why().isEmpty()) {
+            LOG.info(
+                    "{}: {} -> {} ({}), committed {}, prepared {}",
+                    gpid,
+                    before.name(),
+                    role.name(),
+                    step.why(),
+                    history.committed(),
+                    history.prepared());
+        }
+        boolean stillServes = view.serving() && role == before && role.status().serving();
+        ReplicaView next = seen(stillServes);
+        boolean changed = !next.equals(view);
+        if (changed) {
+            view = next;
+        }
+        try {
+            step.effects().forEach(performer);
+        } catch (RuntimeException e) {
+            LOG.error("{}: an effect failed", gpid, e);
+            loop.execute(() -> fail("an effect failed: " + e.getMessage()));
+        }
+        if (changed) {
+            onViewChanged.run();
+        }
+        if (role.name() != before.name() && (role.name() == RoleName.PRIMARY || role.name() == RoleName.SECONDARY)) {
+            onMember.run();
+        }
+    }
+
+    /** Starts serving clients, once a new primary has applied its inherited mutations. */
+    void serve() {
+        view = seen(true);
+        onViewChanged.run();
+    }
+
+    /** Stops serving while the engine is unreadable. */
+    void rest() {
+        view = seen(false);
+        onViewChanged.run();
+    }
+
+    /** Stops serving for good. Lookups still find the replica until it is removed from disk, and it must not return stale data. */
+    void close() {
+        closed = true;
+        view = seen(false);
+    }
+
+    private ReplicaView seen(boolean serving) {
+        return new ReplicaView(role.name(), serving, role.configuration(), app);
+    }
+}

@@ -1,0 +1,147 @@
+package dev.sluice.replica.lifecycle;
+
+import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.time.ClockTolerance;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.node.AgreedClock;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Disposes of replica directories: renames them at once and deletes them after a delay. The new name includes the time, so that the delay
+ * continues after a restart. Only the {@link AgreedClock} counts: a directory whose name has no time, or one in the future, is renamed
+ * again once the clocks agree.
+ */
+final class ReplicaDirectoryTrash {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaDirectoryTrash.class);
+
+    /** Delay before retrying a failed deletion. */
+    private static final long RETRY_MS = 10_000;
+
+    private static final long LOOK_MS = 1_000;
+    /** Marks a timestamp that no second clock has confirmed, and that only serves to make the name unique. */
+    private static final String UNDATED = "undated-";
+
+    private static final Pattern STAMP = Pattern.compile("\\d{1,18}");
+
+    private final FileSystem files;
+    private final AgreedClock clock;
+    private final EventLoop control;
+    private final Function<Path, Executor> maintenance;
+    private final long givenUpDelayMs;
+    private final long damagedDelayMs;
+
+    /** Why a directory was moved aside. */
+    enum Kind {
+        /** The leader removed the replica. */
+        GIVEN_UP(".gar"),
+        /** The replica is damaged and was replaced. */
+        DAMAGED(".err");
+
+        private final String suffix;
+
+        Kind(String suffix) {
+            this.suffix = suffix;
+        }
+    }
+
+    /** Creates the collector; {@code maintenance} returns the executor for blocking I/O on a path's disk. */
+    ReplicaDirectoryTrash(
+            FileSystem files,
+            AgreedClock clock,
+            EventLoop control,
+            Function<Path, Executor> maintenance,
+            long givenUpDelayMs,
+            long damagedDelayMs) {
+        this.files = files;
+        this.clock = clock;
+        this.control = control;
+        this.maintenance = maintenance;
+        this.givenUpDelayMs = givenUpDelayMs;
+        this.damagedDelayMs = damagedDelayMs;
+    }
+
+    /** Renames the directory of a closed replica and schedules its deletion. Blocks. */
+    void moveAside(Path replica, Kind kind) throws IOException {
+        String stamp = (clock.agreedMs().isPresent() ? "" : UNDATED) + control.wallMs();
+        Path aside = rename(replica, replica.getFileName() + "." + stamp + kind.suffix);
+        LOG.info("{} is renamed to {}, to be deleted in {} s", replica, aside, delayMs(kind) / 1000);
+        lookLater(aside, kind, 0);
+    }
+
+    /** Returns true, and schedules the deletion, if the path is a directory that was moved aside. */
+    boolean isGarbage(Path path) {
+        for (Kind kind : Kind.values()) {
+            if (String.valueOf(path.getFileName()).endsWith(kind.suffix)) {
+                lookLater(path, kind, 0);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private long delayMs(Kind kind) {
+        return kind == Kind.GIVEN_UP ? givenUpDelayMs : damagedDelayMs;
+    }
+
+    private void lookLater(Path garbage, Kind kind, long inMs) {
+        control.schedule(inMs, () -> look(garbage, kind));
+    }
+
+    private void look(Path garbage, Kind kind) {
+        OptionalLong agreedMs = clock.agreedMs();
+        if (agreedMs.isEmpty()) {
+            lookLater(garbage, kind, LOOK_MS);
+            return;
+        }
+        long nowMs = agreedMs.getAsLong();
+        String name = String.valueOf(garbage.getFileName());
+        String stem = name.substring(0, name.length() - kind.suffix.length());
+        String stamp = stem.substring(stem.lastIndexOf('.') + 1);
+        if (!STAMP.matcher(stamp).matches() || ClockTolerance.isInFuture(Long.parseLong(stamp), nowMs)) {
+            onDisk(garbage, kind, () -> lookLater(rename(garbage, stem + "." + nowMs + kind.suffix), kind, 0));
+            return;
+        }
+        long leftMs = Long.parseLong(stamp) + delayMs(kind) - nowMs;
+        if (leftMs > 0) {
+            lookLater(garbage, kind, Math.min(leftMs, LOOK_MS));
+            return;
+        }
+        onDisk(garbage, kind, () -> {
+            files.deleteTree(garbage);
+            LOG.info("{} is deleted", garbage);
+        });
+    }
+
+    private Path rename(Path directory, String name) throws IOException {
+        Path parent = Objects.requireNonNull(directory.getParent(), "a replica lies in a data directory");
+        files.rename(directory, parent.resolve(name));
+        files.syncDirectory(parent);
+        return parent.resolve(name);
+    }
+
+    private interface DiskWork {
+        void run() throws IOException;
+    }
+
+    private void onDisk(Path garbage, Kind kind, DiskWork work) {
+        maintenance.apply(garbage).execute(() -> {
+            try {
+                work.run();
+            } catch (NoSuchFileException e) {
+                LOG.info("{} was removed by someone else", garbage, e);
+            } catch (IOException e) {
+                LOG.warn("{} cannot be deleted yet", garbage, e);
+                lookLater(garbage, kind, RETRY_MS);
+            }
+        });
+    }
+}

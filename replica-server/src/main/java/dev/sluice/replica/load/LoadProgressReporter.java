@@ -1,0 +1,157 @@
+package dev.sluice.replica.load;
+
+import dev.sluice.bulkload.load.member.MemberLoad;
+import dev.sluice.bulkload.load.member.MemberReport;
+import dev.sluice.bulkload.load.wire.LoadWire;
+import dev.sluice.bulkload.transfer.DownloadProgress;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.wire.internal.LoadProgressRequest;
+import dev.sluice.wire.internal.PartitionLoadReport;
+import java.util.Map;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports a replica's load progress to its primary, or to the meta leader while the replica is not in a group. Confined to the replica's
+ * event loop.
+ */
+final class LoadProgressReporter {
+    /** Minimum interval between reports of download progress. Phase changes are reported immediately. */
+    private static final long PROGRESS_INTERVAL_MS = 50;
+    /** Delay before resending a report that was not acknowledged. */
+    private static final long RETRY_MS = 300;
+
+    private final LoadHost host;
+    private final NodeLoads node;
+    private final GroupDriver group;
+    private final Supplier<MemberLoad> load;
+    private final IntSupplier waitBefore;
+    private final Runnable giveWay;
+    private @Nullable DownloadProgress progress;
+    private MemberReport report;
+    private long sequence;
+    /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
+    private long aloneLoadId;
+
+    private boolean planned;
+    private boolean closed;
+
+    /**
+     * Creates the reporter.
+     *
+     * @param waitBefore the number of replicas ahead of this one in the queue for a download slot
+     * @param giveWay called when this replica's node blocks the load and the group can do without it
+     */
+    LoadProgressReporter(
+            LoadHost host,
+            NodeLoads node,
+            GroupDriver group,
+            Supplier<MemberLoad> load,
+            IntSupplier waitBefore,
+            Runnable giveWay) {
+        this.host = host;
+        this.node = node;
+        this.group = group;
+        this.load = load;
+        this.waitBefore = waitBefore;
+        this.giveWay = giveWay;
+        this.sequence = node.nextChange();
+        this.report = current();
+    }
+
+    /** The most recent report. */
+    MemberReport report() {
+        return report;
+    }
+
+    /** The report for the meta leader, if it has sent a load directive to this replica outside a group; otherwise null. */
+    @Nullable
+    PartitionLoadReport reportAlone() {
+        if (host.isInGroup() || aloneLoadId == 0) {
+            return null;
+        }
+        return LoadWire.report(aloneLoadId, Map.of(host.self(), report));
+    }
+
+    /** Called when the leader sends a load directive to this replica outside a group. */
+    void onAlone(long loadId) {
+        aloneLoadId = loadId;
+    }
+
+    /** Called when the replica is in a group. */
+    void onGroup() {
+        aloneLoadId = 0;
+    }
+
+    /** Records the download progress; null if there is no download any more. */
+    void onProgress(@Nullable DownloadProgress now) {
+        progress = now;
+        if (now != null) {
+            plan(PROGRESS_INTERVAL_MS);
+        }
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    /** Sends a report immediately. */
+    void push() {
+        sequence = node.nextChange();
+        report = current();
+        if (host.view().isPrimary()) {
+            group.onReport(host.self(), report);
+            if (group.canDoWithout(host.self())) {
+                giveWay.run();
+            }
+        } else if (aloneLoadId != 0) {
+            host.reportChanged();
+        } else {
+            tellPrimary();
+        }
+    }
+
+    private void tellPrimary() {
+        HostPort primary = host.view().primary();
+        if (primary == null || report.saysNothing() || primary.equals(host.self())) {
+            return;
+        }
+        LoadProgressRequest request = new LoadProgressRequest();
+        request.setGpid(Wire.gpid(host.gpid()));
+        request.setBallot(host.view().ballot().number());
+        request.setMember(Wire.address(host.self()));
+        request.setState(LoadWire.wire(report));
+        long told = sequence;
+        host.sendProgress(request, (reply, error) -> {
+            ErrorCode answer = error != null || reply == null ? ErrorCode.ERR_TIMEOUT : Wire.error(reply.getErr());
+            if (closed || told != sequence) {
+                return;
+            }
+            if (answer == LoadHost.DISPENSABLE) {
+                giveWay.run();
+            } else if (!answer.isOk()) {
+                plan(RETRY_MS);
+            }
+        });
+    }
+
+    private void plan(long delayMs) {
+        if (!planned) {
+            planned = true;
+            host.loop().schedule(delayMs, () -> {
+                planned = false;
+                if (!closed) {
+                    push();
+                }
+            });
+        }
+    }
+
+    private MemberReport current() {
+        return MemberReport.of(load.get(), progress, node.hints(waitBefore.getAsInt()), sequence, host.incarnation());
+    }
+}

@@ -1,0 +1,301 @@
+package dev.sluice.replica.load;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.Remedy;
+import dev.sluice.bulkload.fileset.SetSignature;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.bulkload.load.member.StagingRules;
+import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.transfer.Download;
+import dev.sluice.bulkload.transfer.DownloadOutcome;
+import dev.sluice.bulkload.transfer.DownloadProgress;
+import dev.sluice.bulkload.transfer.Relay;
+import dev.sluice.bulkload.transfer.StagedCopy;
+import dev.sluice.bulkload.transfer.StagingDirectory;
+import dev.sluice.bulkload.verify.VerifyMode;
+import dev.sluice.bulkload.verify.VerifyRequest;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.Backoff;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt of a replica to download or verify a load. It ends with exactly one call of {@code onDone}, {@code onFailed} or {@code
+ * onStopped}.
+ */
+final class StagingAttempt {
+    private static final Logger LOG = LoggerFactory.getLogger(StagingAttempt.class);
+    private static final int MANIFEST_ATTEMPTS_MAX = 6;
+    private static final Backoff BACKOFF = new Backoff(200, 6_400);
+
+    static final String BEFORE_STAGED = "load.before-staged";
+    static final String STAGED = "load.staged";
+
+    private final NodeLoads node;
+    private final Gpid gpid;
+    private final String where;
+    private final LoadOrder order;
+    private final StagingRules rules;
+    private final StagedLoadStore disk;
+    private final Listener listener;
+    private final BehindCheck engine;
+    private final Relay relay;
+    private final StopSignal stop = new StopSignal();
+    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    private volatile boolean begun;
+
+    /** Receives progress and the result, on any thread. */
+    interface Listener {
+        void onManifest(FileTotals totals);
+
+        void onProgress(DownloadProgress progress);
+
+        void onDone();
+
+        void onFailed(LoadError error, boolean ofNode);
+
+        void onStopped();
+    }
+
+    /** Calls {@link dev.sluice.replica.engine.Engine#findBehindConflict}. */
+    interface BehindCheck {
+        Optional<String> findBehindConflict(List<Path> stagedFiles);
+    }
+
+    StagingAttempt(
+            NodeLoads node,
+            Gpid gpid,
+            HostPort self,
+            LoadOrder order,
+            StagedLoadStore disk,
+            Listener listener,
+            BehindCheck engine,
+            Relay relay) {
+        this.node = node;
+        this.gpid = gpid;
+        this.where = gpid + " on " + self;
+        this.order = order;
+        this.rules = new StagingRules(order, node.publicKey().isPresent(), node.repackAboveFiles());
+        this.disk = disk;
+        this.listener = listener;
+        this.engine = engine;
+        this.relay = relay;
+    }
+
+    void stop() {
+        stop.stop();
+    }
+
+    /** Completes once the work has stopped and the listener has received the result. */
+    CompletableFuture<?> ended() {
+        return ended;
+    }
+
+    private void end(Runnable tell) {
+        try {
+            if (begun) {
+                node.workEnded();
+            }
+            tell.run();
+        } finally {
+            ended.complete(null);
+        }
+    }
+
+    void startFetch() {
+        start(node::executeFetch, () -> {
+            PartitionSource source =
+                    new PartitionSource(node.stores().require(order.provider()), order.partitionPath());
+            Manifest manifest = readManifest(source);
+            listener.onManifest(totals(manifest));
+            fetch(source, manifest);
+        });
+    }
+
+    void startVerify(Consumer<StagedSet> onStaged) {
+        start(node::execute, () -> {
+            StagingDirectory directory = disk.staging(order.loadId());
+            Optional<Manifest> manifest = directory.findManifest();
+            if (manifest.isEmpty() || !manifest.get().digest().equals(order.manifestDigest())) {
+                throw SourceException.ofNode(
+                        directory.path().toString(), new IOException("the copy of the manifest is not the pinned one"));
+            }
+            VerifyRequest request = new VerifyRequest(
+                    manifest.get(),
+                    file -> directory.file(file.name()),
+                    gpid.partitionIndex(),
+                    order.partitionCount(),
+                    VerifyMode.of(order.verify()),
+                    rules.takesFilesBehind(manifest.get()),
+                    node.clock().wallMs());
+            verify(request);
+            stop.throwIfStopped();
+            StagedSet staged = new StagedSet(manifest.get(), filesToTake(directory, manifest.get()));
+            if (rules.isBehind()) {
+                requireFitsBehind(staged.files());
+            }
+            node.faults().reached(BEFORE_STAGED);
+            disk.write(order.loadId(), staged, order.hasFullChecks());
+            node.faults().reached(STAGED);
+            onStaged.accept(staged);
+            end(listener::onDone);
+        });
+    }
+
+    /** Verifies the files. A file corrupted on the local disk is deleted, or the next attempt would not download it again. */
+    private void verify(VerifyRequest request) throws SourceException, StoppedException, IOException {
+        try {
+            if (rules.comparesMd5ForAll()) {
+                node.verifier().verifyMd5(request, file -> node.desk().isRightByMd5(gpid, order.loadId(), file), stop);
+            }
+            node.verifier().verify(request, stop, progress -> {});
+        } catch (SourceException e) {
+            if (StagingRules.isOfNode(e)) {
+                node.files().delete(disk.staging(order.loadId()).file(new SstFileName(e.file())));
+            }
+            throw e;
+        }
+    }
+
+    private List<Path> filesToTake(StagingDirectory directory, Manifest manifest)
+            throws SourceException, StoppedException, IOException {
+        Optional<StagedSet> known = disk.find(order.loadId()).staged();
+        if (known.isPresent() && known.get().manifest().equals(manifest)) {
+            // Keep the same files: the engine may have ingested them already, and recognizes them only by inode.
+            return known.get().files();
+        }
+        return rules.isRepacked(manifest)
+                ? new Repacking(node, where + ": load " + order.loadId(), rules).repack(directory, manifest, stop)
+                : directory.paths(manifest);
+    }
+
+    /** Checks for conflicts during staging, because a load can no longer fail once it is published. */
+    private void requireFitsBehind(List<Path> files) throws SourceException {
+        Optional<String> conflict = engine.findBehindConflict(files);
+        if (conflict.isPresent()) {
+            throw SourceException.damaged("the set", "cannot be loaded behind: " + conflict.get());
+        }
+    }
+
+    private void fetch(PartitionSource source, Manifest manifest) throws StoppedException {
+        stop.throwIfStopped();
+        StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(order.loadId()));
+        node.desk().offer(gpid, order.loadId(), order.manifestDigest(), copy);
+        // The member that checks the MD5 for the whole group does so during the download.
+        boolean isMd5Later = rules.isMd5Later() && !rules.comparesMd5ForAll();
+        Download download = node.downloader().start(source, manifest, relay, copy, isMd5Later, listener::onProgress);
+        StopSignal.Registration registration = stop.onStop(download::stop);
+        var unused = download.outcome().thenAccept(outcome -> {
+            registration.close();
+            if (outcome instanceof DownloadOutcome.Complete complete) {
+                node.counts().fetched(complete.progress());
+                end(listener::onDone);
+            } else if (outcome instanceof DownloadOutcome.Failed failed) {
+                node.counts().fetchFailed(failed.progress());
+                fail(failed.error());
+            } else {
+                end(listener::onStopped);
+            }
+        });
+    }
+
+    /** A replica keeps its manifest until the load ends. It needs no layers, and the digest does not cover them. */
+    private static Manifest withoutLayers(Manifest manifest) {
+        return new Manifest(manifest.files(), manifest.mergedRows(), List.of(), manifest.tombstones());
+    }
+
+    private Manifest readManifest(PartitionSource source) throws SourceException, StoppedException {
+        long waitedMs = 0;
+        for (int attempt = 1; ; attempt++) {
+            stop.throwIfStopped();
+            try {
+                Manifest manifest = withoutLayers(source.readManifest(order.manifestDigest()));
+                if (node.publicKey().isPresent()) {
+                    requireSigned(source, node.publicKey().get());
+                }
+                return manifest;
+            } catch (SourceException e) {
+                if (e.remedy() != Remedy.RETRY
+                        || Patience.isSpent(source.store(), attempt, MANIFEST_ATTEMPTS_MAX, waitedMs)) {
+                    throw e;
+                }
+                LOG.info(
+                        "{}: load {}: the manifest could not be read, attempt {}: {}",
+                        gpid,
+                        order.loadId(),
+                        attempt,
+                        e.getMessage());
+            }
+            long pauseMs = BACKOFF.delayMs(attempt);
+            stop.sleep(pauseMs);
+            waitedMs += pauseMs;
+        }
+    }
+
+    private void requireSigned(PartitionSource source, PublicKey key) throws SourceException {
+        BulkLoadInfo info = source.readInfo();
+        SetSignature.requireSigned(source.infoPath(), info, key);
+        if (info.partitionCount() != order.partitionCount()) {
+            throw SourceException.damaged(
+                    source.infoPath(),
+                    "partition_count is " + info.partitionCount() + ", the app has " + order.partitionCount());
+        }
+        info.requireManifest(source.manifestPath(), gpid.partitionIndex(), order.manifestDigest());
+    }
+
+    private interface Job {
+        void run() throws SourceException, StoppedException, IOException;
+    }
+
+    /** Runs the job on the executor. A failure to start a thread is handled like a failure of the job. */
+    private void start(Executor threads, Job job) {
+        run(() -> threads.execute(() -> {
+            node.workBegins();
+            begun = true;
+            run(job);
+        }));
+    }
+
+    private void run(Job job) {
+        try {
+            job.run();
+        } catch (StoppedException e) {
+            end(listener::onStopped);
+        } catch (SourceException e) {
+            fail(e);
+        } catch (IOException e) {
+            fail(SourceException.ofNode(disk.staging(order.loadId()).path().toString(), e));
+        } catch (RuntimeException | Error e) {
+            LOG.error("{}: work of load {} failed", gpid, order.loadId(), e);
+            fail(SourceException.ofNode(disk.staging(order.loadId()).path().toString(), e));
+        }
+    }
+
+    private void fail(SourceException e) {
+        LOG.warn("{}: load {}: {}", where, order.loadId(), e.getMessage());
+        LoadError error = new LoadError(e.code(), String.valueOf(e.getMessage()));
+        end(() -> listener.onFailed(error, StagingRules.isOfNode(e)));
+    }
+
+    static FileTotals totals(Manifest manifest) {
+        return new FileTotals(manifest.digest(), manifest.files().size(), manifest.totalBytes());
+    }
+}

@@ -1,6 +1,0 @@
-package dev.sluice.replica.replication;
-
-import dev.sluice.common.HostPort;
-
-/** The state shared by all roles of one replica: its address, history and limits. */
-record Local(HostPort self, History history, Limits limits) {}

@@ -1,0 +1,314 @@
+package dev.sluice.replica.storage;
+
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineSize;
+import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.StoredFile;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.mutation.Change.RowChange;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** An engine decorator that reports the corruption and disk errors found by reads. */
+public final class CorruptionReportingEngine implements Engine {
+    private final Engine engine;
+    private final Consumer<EngineException> onDamage;
+
+    /** Wraps an engine. {@code onDamage} is called on the reading thread, which also gets the exception. */
+    public CorruptionReportingEngine(Engine engine, Consumer<EngineException> onDamage) {
+        this.engine = engine;
+        this.onDamage = onDamage;
+    }
+
+    private <T extends @Nullable Object> T watch(Supplier<T> read) {
+        try {
+            return read.get();
+        } catch (EngineException e) {
+            if (e.kind() == EngineException.Kind.DAMAGE || e.kind() == EngineException.Kind.DISK) {
+                onDamage.accept(e);
+            }
+            throw e;
+        }
+    }
+
+    /** For operations that also write: a disk error there does not imply corruption, so it is not reported. */
+    private <T> T watchWriting(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (EngineException e) {
+            if (e.kind() == EngineException.Kind.DAMAGE) {
+                onDamage.accept(e);
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        return this.<byte @Nullable []>watch(() -> engine.get(key));
+    }
+
+    @Override
+    public byte @Nullable [] getFromMemory(byte[] key) {
+        return this.<byte @Nullable []>watch(() -> engine.getFromMemory(key));
+    }
+
+    @Override
+    public EngineSnapshot snapshot() {
+        return new WatchedSnapshot(watch(engine::snapshot));
+    }
+
+    @Override
+    public long rowsGuess() {
+        return watch(engine::rowsGuess);
+    }
+
+    @Override
+    public EngineSize size() {
+        return watch(engine::size);
+    }
+
+    @Override
+    public long checkpoint(Path directory) {
+        return watchWriting(() -> engine.checkpoint(directory));
+    }
+
+    @Override
+    public List<StoredFile> storedFiles() {
+        return engine.storedFiles();
+    }
+
+    @Override
+    public void verify(Path file) {
+        watchWriting(() -> {
+            engine.verify(file);
+            return true;
+        });
+    }
+
+    @Override
+    public Optional<EngineException> findBackgroundDamage() {
+        return engine.findBackgroundDamage();
+    }
+
+    @Override
+    public long appliedDecree() {
+        return engine.appliedDecree();
+    }
+
+    @Override
+    public long durableDecree() {
+        return engine.durableDecree();
+    }
+
+    @Override
+    public long publishedLoadId() {
+        return engine.publishedLoadId();
+    }
+
+    @Override
+    public long epoch() {
+        return engine.epoch();
+    }
+
+    @Override
+    public void mark(long decree, long epoch) {
+        engine.mark(decree, epoch);
+    }
+
+    @Override
+    public void apply(long decree, List<RowChange> rows) {
+        engine.apply(decree, rows);
+    }
+
+    @Override
+    public int removeExpired(List<byte[]> keys, int expiryNow) {
+        return watchWriting(() -> engine.removeExpired(keys, expiryNow));
+    }
+
+    @Override
+    public long flush() {
+        return watchWriting(engine::flush);
+    }
+
+    @Override
+    public void preparePublish(Publish publish, List<Path> stagedFiles) {
+        engine.preparePublish(publish, stagedFiles);
+    }
+
+    @Override
+    public void publish(long decree, Publish publish, List<Path> stagedFiles) {
+        engine.publish(decree, publish, stagedFiles);
+    }
+
+    @Override
+    public Optional<String> findBehindConflict(List<Path> stagedFiles) {
+        return engine.findBehindConflict(stagedFiles);
+    }
+
+    @Override
+    public List<GenerationInfo> generations() {
+        return engine.generations();
+    }
+
+    @Override
+    public ServingOrder servingOrder() {
+        return engine.servingOrder();
+    }
+
+    @Override
+    public boolean isEmptyGeneration(long id) {
+        return engine.isEmptyGeneration(id);
+    }
+
+    @Override
+    public boolean dropGeneration(long id) {
+        return engine.dropGeneration(id);
+    }
+
+    @Override
+    public void compact(int targetLevel, boolean rewritesLast) {
+        watchWriting(() -> {
+            engine.compact(targetLevel, rewritesLast);
+            return true;
+        });
+    }
+
+    @Override
+    public Optional<String> findWaste() {
+        return watch(engine::findWaste);
+    }
+
+    @Override
+    public long compactionBytes(boolean rewritesLast) {
+        return engine.compactionBytes(rewritesLast);
+    }
+
+    @Override
+    public void noteCompaction(CompactionMark mark) {
+        engine.noteCompaction(mark);
+    }
+
+    @Override
+    public CompactionMark lastCompaction() {
+        return engine.lastCompaction();
+    }
+
+    @Override
+    public void close() {
+        engine.close();
+    }
+
+    @Override
+    public boolean awaitClosed(long timeoutMs) throws InterruptedException {
+        return engine.awaitClosed(timeoutMs);
+    }
+
+    private final class WatchedSnapshot implements EngineSnapshot {
+        private final EngineSnapshot snapshot;
+
+        private WatchedSnapshot(EngineSnapshot snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+            return CorruptionReportingEngine.this.<byte @Nullable []>watch(() -> snapshot.get(key));
+        }
+
+        @Override
+        public byte @Nullable [] getFromMemory(byte[] key) {
+            return CorruptionReportingEngine.this.<byte @Nullable []>watch(() -> snapshot.getFromMemory(key));
+        }
+
+        @Override
+        public Cursor cursor() {
+            return new WatchedCursor(watch(snapshot::cursor));
+        }
+
+        @Override
+        public Cursor cursorOfAll() {
+            return new WatchedCursor(watch(snapshot::cursorOfAll));
+        }
+
+        @Override
+        public ForwardCursor cursorWithTombstones() {
+            return new WatchedForwardCursor(watch(snapshot::cursorWithTombstones));
+        }
+
+        @Override
+        public void close() {
+            snapshot.close();
+        }
+    }
+
+    private final class WatchedCursor extends WatchedForwardCursor implements EngineSnapshot.Cursor {
+        private final EngineSnapshot.Cursor reversible;
+
+        private WatchedCursor(EngineSnapshot.Cursor cursor) {
+            super(cursor);
+            this.reversible = cursor;
+        }
+
+        @Override
+        public void seekForPrevious(byte[] key) {
+            move(() -> reversible.seekForPrevious(key));
+        }
+
+        @Override
+        public void previous() {
+            move(reversible::previous);
+        }
+    }
+
+    private class WatchedForwardCursor implements EngineSnapshot.ForwardCursor {
+        private final EngineSnapshot.ForwardCursor cursor;
+
+        private WatchedForwardCursor(EngineSnapshot.ForwardCursor cursor) {
+            this.cursor = cursor;
+        }
+
+        final void move(Runnable step) {
+            watch(() -> {
+                step.run();
+                return true;
+            });
+        }
+
+        @Override
+        public void seek(byte[] key) {
+            move(() -> cursor.seek(key));
+        }
+
+        @Override
+        public boolean isValid() {
+            return cursor.isValid();
+        }
+
+        @Override
+        public void next() {
+            move(cursor::next);
+        }
+
+        @Override
+        public byte[] key() {
+            return cursor.key();
+        }
+
+        @Override
+        public byte[] value() {
+            return cursor.value();
+        }
+
+        @Override
+        public void close() {
+            cursor.close();
+        }
+    }
+}

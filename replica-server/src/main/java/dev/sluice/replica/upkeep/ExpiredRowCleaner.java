@@ -1,0 +1,230 @@
+package dev.sluice.replica.upkeep;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.ReplicaSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes expired rows from a member's engine in the background. It scans in small steps, and removes the rows between two mutations if
+ * they are still expired.
+ *
+ * <p>Each member does this independently: expired rows are invisible, so nothing is replicated. Rows are kept for a grace period after they
+ * expire, to tolerate clock skew. The scan uses the {@link AgreedClock}, pauses while the clocks disagree, and resumes after a restart.
+ */
+final class ExpiredRowCleaner {
+    private static final Logger LOG = LoggerFactory.getLogger(ExpiredRowCleaner.class);
+    private static final int ROWS_PER_STEP_MAX = 1_000;
+    private static final int REMOVED_PER_STEP_MAX = 200;
+    private static final long START_SPREAD_MS = 2_000;
+    private static final long RETRY_MS = 1_000;
+    /** Each save may flush a small file. The first comes early, so that even short runs of the server make progress. */
+    private static final long SAVE_MS = 30_000;
+
+    private static final long FIRST_SAVE_MS = 5_000;
+    private static final byte[] BEGINNING = new byte[0];
+
+    private final Gpid gpid;
+    private final EventLoop loop;
+    private final Executor maintenance;
+    private final EngineSlot slot;
+    private final Applier applier;
+    private final ReplicaSettings.Expiry settings;
+    private final AgreedClock clock;
+    private final MaintenanceProgress progress;
+    /** Null until the first step, which resumes at the saved position. */
+    private byte @Nullable [] position;
+
+    private long nextAtMs;
+    private long saveAtMs;
+    private boolean isMember;
+    private volatile boolean keepsKeys;
+    private boolean working;
+    private boolean needsFlush;
+    private volatile boolean closed;
+    private long removed;
+
+    /** The result of one step. {@code next} is the key to resume at, or null at the end. */
+    @SuppressWarnings("ArrayRecordComponent") // keys are never compared
+    private record Found(List<byte[]> expired, int rows, byte @Nullable [] next) {}
+
+    ExpiredRowCleaner(
+            Gpid gpid,
+            EventLoop loop,
+            AgreedClock clock,
+            Executor maintenance,
+            EngineSlot slot,
+            Applier applier,
+            MaintenanceProgress progress,
+            ReplicaSettings.Expiry settings) {
+        this.gpid = gpid;
+        this.loop = loop;
+        this.clock = clock;
+        this.maintenance = maintenance;
+        this.slot = slot;
+        this.applier = applier;
+        this.progress = progress;
+        this.settings = settings;
+        // Replicas start at different moments, but all soon: the server may restart before an interval is over.
+        long spreadMs = Math.max(1, Math.min(settings.intervalMs(), START_SPREAD_MS));
+        this.nextAtMs = loop.nowMs() + Math.floorMod(gpid.hashCode(), spreadMs);
+        this.saveAtMs = loop.nowMs() + FIRST_SAVE_MS;
+    }
+
+    /** Advances the scan. With {@code allowsBehind}, the engine keeps the key of an expired row and removes only its data. */
+    void onTick(RoleName role, boolean allowsBehind) {
+        keepsKeys = allowsBehind;
+        isMember = role == RoleName.PRIMARY || role == RoleName.SECONDARY;
+        step();
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    /** Rows are removed only between two mutations, and not while mutations wait for the engine. */
+    private boolean mayWork() {
+        return isMember && !closed && !slot.isVacant() && !applier.isPublishing() && !applier.isBehind();
+    }
+
+    private void step() {
+        if (settings.intervalMs() == 0 || working || loop.nowMs() < nextAtMs || !mayWork()) {
+            return;
+        }
+        OptionalInt expiryNow = expiryNow();
+        if (expiryNow.isEmpty()) {
+            return;
+        }
+        working = true;
+        Engine engine = slot.watched();
+        byte @Nullable [] from = position;
+        long startedAtMs = loop.nowMs();
+        maintenance.execute(() -> {
+            Found found;
+            try {
+                found = find(engine, from == null ? progress.scanPosition() : from, expiryNow.getAsInt());
+            } catch (EngineException e) {
+                LOG.warn("{}: expired rows cannot be looked for", gpid, e);
+                found = new Found(List.of(), 0, null);
+            }
+            Found result = found;
+            loop.execute(() -> onFound(engine, result, startedAtMs));
+        });
+    }
+
+    /** Empty while the clocks disagree. */
+    private OptionalInt expiryNow() {
+        OptionalLong agreedMs = clock.agreedMs();
+        return agreedMs.isEmpty()
+                ? OptionalInt.empty()
+                : OptionalInt.of(StoredValue.expiryNow(agreedMs.getAsLong() - settings.keepSeconds() * 1000L));
+    }
+
+    private Found find(Engine engine, byte[] from, int expiryNow) {
+        List<byte[]> expired = new ArrayList<>();
+        int rows = 0;
+        try (EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot.Cursor cursor = snapshot.cursorOfAll()) {
+            for (cursor.seek(from); cursor.isValid(); cursor.next()) {
+                if (rows == ROWS_PER_STEP_MAX || expired.size() == REMOVED_PER_STEP_MAX) {
+                    return new Found(expired, rows, cursor.key());
+                }
+                rows++;
+                byte[] value = cursor.value();
+                boolean isRemovable = !keepsKeys || value.length > StoredValue.HEADER_BYTES;
+                if (isRemovable && StoredValue.hasExpired(value, expiryNow)) {
+                    expired.add(cursor.key());
+                }
+            }
+        }
+        return new Found(expired, rows, null);
+    }
+
+    private void onFound(Engine engine, Found found, long startedAtMs) {
+        working = false;
+        boolean isRemoved = found.expired().isEmpty() || remove(engine, found.expired());
+        if (!isRemoved) {
+            nextAtMs = loop.nowMs() + RETRY_MS;
+            return;
+        }
+        byte @Nullable [] next = found.next();
+        position = next == null ? BEGINNING : next;
+        if (next == null) {
+            nextAtMs = loop.nowMs() + settings.intervalMs();
+            if (removed > 0) {
+                LOG.info("{}: removed {} expired rows", gpid, removed);
+                removed = 0;
+            }
+        } else {
+            nextAtMs = startedAtMs + found.rows() * 1000L / settings.rowsPerSecondMax();
+        }
+        if (next == null || loop.nowMs() >= saveAtMs) {
+            save(engine, next == null ? BEGINNING : next);
+        } else {
+            // Ticks alone are too rare for the configured rate.
+            loop.schedule(nextAtMs - loop.nowMs(), this::step);
+        }
+    }
+
+    /** False if the rows cannot be removed now, so that the step must be repeated. */
+    private boolean remove(Engine engine, List<byte[]> keys) {
+        OptionalInt expiryNow = expiryNow();
+        if (!mayWork() || slot.watched() != engine || expiryNow.isEmpty()) {
+            return false;
+        }
+        try {
+            int count = engine.removeExpired(keys, expiryNow.getAsInt());
+            removed += count;
+            needsFlush |= count > 0;
+            return true;
+        } catch (EngineException e) {
+            if (e.kind() == EngineException.Kind.BUSY) {
+                return false;
+            }
+            LOG.warn("{}: {} expired rows cannot be removed; the next walk tries again", gpid, keys.size(), e);
+            return true;
+        }
+    }
+
+    /** Flushes the removals, then saves the position. Removals are not logged, so nothing else flushes them in an app without writes. */
+    private void save(Engine engine, byte[] resumeAt) {
+        working = true;
+        saveAtMs = loop.nowMs() + SAVE_MS;
+        boolean flushes = needsFlush;
+        maintenance.execute(() -> {
+            boolean isSaved = !closed && flushAndSave(engine, flushes, resumeAt);
+            loop.execute(() -> {
+                working = false;
+                needsFlush &= !isSaved;
+            });
+        });
+    }
+
+    private boolean flushAndSave(Engine engine, boolean flushes, byte[] resumeAt) {
+        try {
+            if (flushes) {
+                engine.flush();
+            }
+        } catch (EngineException e) {
+            LOG.warn("{}: the removal of expired rows cannot be flushed yet", gpid, e);
+            return false;
+        }
+        progress.saveScanPosition(resumeAt);
+        return true;
+    }
+}

@@ -1,0 +1,38 @@
+package dev.sluice.replica.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class FileDescriptorBudgetTest {
+    private long open = 100;
+
+    @Test
+    void aServerWithTheUsualLimitOfAShellTakesSomeReplicasAndSaysWhatToDoAboutMore() {
+        FileDescriptorBudget files = new FileDescriptorBudget(1_024, () -> open);
+
+        assertThat(files.replicasMax()).isEqualTo(47);
+        assertThat(files.refusal(46)).isNull();
+        assertThat(files.refusal(47))
+                .contains("1024 files open (ulimit -n)")
+                .contains("enough for 47 replicas, and it has 47")
+                .contains("raise the limit");
+    }
+
+    /** For example, those of another server in the process, or of connections. */
+    @Test
+    void filesOfOthersCount() {
+        FileDescriptorBudget files = new FileDescriptorBudget(1_024, () -> open);
+        open = 880;
+
+        assertThat(files.refusal(1)).contains("and has 880");
+    }
+
+    @Test
+    void aHighLimitLeavesTablesOpenAndAnEndlessOneAsksForNothing() {
+        assertThat(new FileDescriptorBudget(20_000, () -> open).replicasMax()).isEqualTo(312);
+        assertThat(new FileDescriptorBudget(1 << 20, () -> open).engineFilesMax())
+                .isEqualTo(351);
+        assertThat(FileDescriptorBudget.unlimited().refusal(1_000_000)).isNull();
+    }
+}

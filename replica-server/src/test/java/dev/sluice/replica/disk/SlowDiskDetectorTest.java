@@ -1,0 +1,34 @@
+package dev.sluice.replica.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class SlowDiskDetectorTest {
+    private final SlowDiskDetector writes = new SlowDiskDetector(new DataDirectory("slow", Path.of("/disk")));
+
+    @Test
+    void aWaitOfSecondsIsToldOnceHoweverOftenItComesBack() {
+        assertThat(writes.look(1_000, 1_999)).isNull();
+        assertThat(writes.look(2_000, 2_400)).contains("slow:/disk", "2400 ms");
+        assertThat(writes.isSlow()).isTrue();
+        for (int second = 3; second < 300; second++) {
+            assertThat(writes.look(second * 1_000L, second % 30 < 17 ? 5_000 : 0))
+                    .isNull();
+        }
+    }
+
+    @Test
+    void afterAMinuteWithoutItIsOverAndTheNextIsToldAgain() {
+        writes.look(1_000, 2_500);
+        assertThat(writes.look(2_000, 17_000)).isNull();
+
+        assertThat(writes.look(61_999, 100)).isNull();
+        assertThat(writes.look(62_000, 100)).contains("slow:/disk", "17000 ms");
+        assertThat(writes.isSlow()).isFalse();
+
+        assertThat(writes.look(63_000, 0)).isNull();
+        assertThat(writes.look(64_000, 2_000)).contains("2000 ms");
+    }
+}

@@ -1,0 +1,163 @@
+package dev.sluice.replica.upkeep;
+
+import static dev.sluice.replica.driver.OneNode.DISK1;
+import static dev.sluice.replica.driver.OneNode.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.replica.driver.OneNode;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The app's envs override the server's options for the retention of generations. */
+class GenerationRetentionTest {
+    private static final Gpid P = new Gpid(1, 0);
+    private static final long DAY_MS = 86_400_000;
+
+    @Test
+    void afterARestartNothingIsDroppedBeforeTheAppsEnvsAreKnown() throws IOException {
+        OneNode node = new OneNode(DISK1);
+        node.envs = Map.of(GenerationRetention.COUNT_ENV, "3");
+        node.tell(P, 1, SELF, List.of());
+        Engine engine = node.replica(P).engine();
+        for (long load = 1; load <= 3; load++) {
+            Publish replacement = new Publish(load, LoadMode.REPLACE, load, "digest");
+            engine.publish(engine.appliedDecree() + 1, replacement, List.of());
+        }
+        engine.flush();
+
+        node.restart(false, false, DISK1);
+        node.time.advance(10_000);
+        assertThat(generations(node)).as("the server's default is 1").hasSize(4);
+
+        node.tell(P, 2, SELF, List.of());
+        node.time.advance(10_000);
+        assertThat(generations(node)).hasSize(4);
+
+        node.envs = Map.of(GenerationRetention.COUNT_ENV, "2");
+        node.tell(P, 3, SELF, List.of());
+        node.time.advance(10_000);
+        assertThat(generations(node)).hasSize(3);
+    }
+
+    @Test
+    void restartsDoNotExtendTheRetention() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+
+        for (int run = 1; run <= 4; run++) {
+            assertThat(generations(node)).hasSize(2);
+            restart(node);
+            node.time.advance(30_000);
+        }
+
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {DAY_MS, -DAY_MS})
+    void aWrongClockNeitherShortensTheRetentionNorMakesItEndless(long errorMs) throws IOException {
+        OneNode node = keepingFor100Seconds();
+        node.stepOwnClock(errorMs);
+        replace(node);
+        node.time.advance(10_000);
+        node.stepOwnClock(-errorMs);
+        restart(node);
+        node.time.advance(10_000);
+        node.stepOwnClock(errorMs);
+        node.time.advance(10_000);
+        node.stepOwnClock(-errorMs);
+
+        node.time.advance(60_000);
+        assertThat(generations(node)).hasSize(2);
+        node.time.advance(30_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @Test
+    void aDamagedProgressFileRestartsTheRetention() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+        node.time.advance(60_000);
+        ReplicaDirectory.writeAtomically(node.files, node.replica(P).path().resolve("upkeep.json"), new byte[] {'{'});
+        restart(node);
+
+        node.time.advance(90_000);
+        assertThat(generations(node)).hasSize(2);
+        node.time.advance(20_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @Test
+    void theGenerationThatWasServedLastIsKeptWhateverItsId() throws IOException {
+        OneNode node = new OneNode(DISK1);
+        node.tell(P, 1, SELF, List.of());
+        replace(node);
+        publish(node, new Publish(2, LoadMode.REPLACE, 2, "digest"));
+        publish(node, new Publish(3, LoadMode.ROLLBACK, 3, "1"));
+        publish(node, new Publish(4, LoadMode.REPLACE, 4, "digest"));
+
+        restart(node);
+        node.time.advance(10_000);
+
+        assertThat(generations(node)).extracting(Engine.GenerationInfo::id).containsExactly(1L, 4L);
+    }
+
+    @Test
+    void aGenerationThatIsReplacedAgainIsKeptForTheFullTime() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        replace(node);
+        node.time.advance(90_000);
+        publish(node, new Publish(2, LoadMode.ROLLBACK, 2, "0"));
+        publish(node, new Publish(3, LoadMode.REPLACE, 3, "digest"));
+
+        node.time.advance(90_000);
+        assertThat(generations(node)).extracting(Engine.GenerationInfo::id).containsExactly(0L, 3L);
+        node.time.advance(20_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    @Test
+    void theGenerationThatARestoreReplacesIsNeverOfferedAndIsDropped() throws IOException {
+        OneNode node = keepingFor100Seconds();
+        publish(node, new Publish(1, LoadMode.REPLACE, 1, "digest").asRestore());
+        assertThat(node.keepsGeneration(P, 0)).isFalse();
+
+        node.time.advance(10_000);
+        assertThat(generations(node)).hasSize(1);
+    }
+
+    private static void publish(OneNode node, Publish publish) {
+        Engine engine = node.replica(P).engine();
+        engine.publish(engine.appliedDecree() + 1, publish, List.of());
+        engine.flush();
+    }
+
+    private static OneNode keepingFor100Seconds() throws IOException {
+        OneNode node = new OneNode(DISK1);
+        node.envs = Map.of(GenerationRetention.SECONDS_ENV, "100");
+        node.tell(P, 1, SELF, List.of());
+        return node;
+    }
+
+    private static void replace(OneNode node) {
+        publish(node, new Publish(1, LoadMode.REPLACE, 1, "digest"));
+    }
+
+    private static void restart(OneNode node) throws IOException {
+        node.restart(false, false, DISK1);
+        node.tell(P, 1, SELF, List.of());
+    }
+
+    private static List<Engine.GenerationInfo> generations(OneNode node) {
+        return node.replica(P).engine().generations();
+    }
+}
