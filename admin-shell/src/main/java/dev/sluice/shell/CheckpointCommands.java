@@ -40,7 +40,7 @@ final class CheckpointCommands {
         session.say(
                 json,
                 "checkpoint " + end.epoch() + " of app '" + app + "' is complete: " + CountFormat.of(end.rows(), "row")
-                        + ", " + Figures.bytes(end.bytes()) + " in " + end.place(),
+                        + ", " + DisplayFormats.bytes(end.bytes()) + " in " + end.place(),
                 Map.of("epoch", end.epoch(), "rows", end.rows(), "bytes", end.bytes(), "place", end.place()));
         return Shell.DONE;
     }
@@ -54,12 +54,12 @@ final class CheckpointCommands {
         if (status.isEnded()) {
             return;
         }
-        String line = status.app() + " checkpoint " + status.epoch() + " " + Figures.progress(status.percent()) + " "
-                + Figures.bytes(status.bytes());
+        String line = status.app() + " checkpoint " + status.epoch() + " " + DisplayFormats.progress(status.percent())
+                + " " + DisplayFormats.bytes(status.bytes());
         if (status.isPaused()) {
             line += " paused";
         } else if (status.bytesPerSecond() > 0) {
-            line += " " + Figures.speed(status.bytesPerSecond(), status.secondsLeft());
+            line += " " + DisplayFormats.speed(status.bytesPerSecond(), status.secondsLeft());
         }
         display.showStep(status.percent() / 10, List.of(line));
     }
@@ -196,7 +196,9 @@ final class CheckpointCommands {
         }
 
         private static String speed(CheckpointStatus status) {
-            return status.bytesPerSecond() == 0 ? "-" : Figures.speed(status.bytesPerSecond(), status.secondsLeft());
+            return status.bytesPerSecond() == 0
+                    ? "-"
+                    : DisplayFormats.speed(status.bytesPerSecond(), status.secondsLeft());
         }
     }
 

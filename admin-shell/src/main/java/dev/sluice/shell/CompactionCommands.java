@@ -44,7 +44,7 @@ final class CompactionCommands {
                 status -> status.percent() >= ALL,
                 (status, display) -> display.showStep(
                         status.percent() / 10,
-                        List.of(status.app() + " compacted " + Figures.progress(status.percent()))));
+                        List.of(status.app() + " compacted " + DisplayFormats.progress(status.percent()))));
         if (session.json(json)) {
             say(session, json, end.app(), end.percent());
         } else if (end.percent() < ALL) {

@@ -49,7 +49,7 @@ final class LoadView {
     String headline() {
         StringBuilder line = new StringBuilder(status.app() + " " + status.status());
         if (status.loading()) {
-            line.append(' ').append(Figures.progress(percent()));
+            line.append(' ').append(DisplayFormats.progress(percent()));
             if (status.status() == BulkLoadStatus.BLS_DOWNLOADING) {
                 line.append(speed());
             }
@@ -96,13 +96,14 @@ final class LoadView {
     private String speed() {
         if (transfer.isPresent()) {
             return " "
-                    + Figures.speed(
+                    + DisplayFormats.speed(
                             transfer.get().bytesPerSecond(), transfer.get().secondsLeft());
         }
         OptionalDouble rate = percentMeter.perSecond();
         OptionalLong left = percentMeter.secondsUntil(100);
         return rate.isPresent() && left.isPresent()
-                ? String.format(Locale.ROOT, " %.1f%%/s ETA %s", rate.getAsDouble(), Figures.duration(left.getAsLong()))
+                ? String.format(
+                        Locale.ROOT, " %.1f%%/s ETA %s", rate.getAsDouble(), DisplayFormats.duration(left.getAsLong()))
                 : "";
     }
 

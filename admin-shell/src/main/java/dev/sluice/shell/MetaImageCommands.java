@@ -77,7 +77,7 @@ final class MetaImageCommands {
                                             + task.path("since").asText())
                     .add(
                             "journal_since",
-                            Figures.bytes(answer.path("journal_bytes").asLong()))
+                            DisplayFormats.bytes(answer.path("journal_bytes").asLong()))
                     .add(
                             "restart_reads_for",
                             "about " + answer.path("restart_ms").asLong() + " ms");
@@ -85,7 +85,7 @@ final class MetaImageCommands {
 
         private static String describe(JsonNode image) {
             return "index " + image.path("index").asLong() + ", "
-                    + Figures.bytes(image.path("bytes").asLong()) + ", by "
+                    + DisplayFormats.bytes(image.path("bytes").asLong()) + ", by "
                     + image.path("member").asText() + " at " + image.path("at").asText();
         }
 
@@ -98,7 +98,7 @@ final class MetaImageCommands {
                 table.add(
                         member.getKey(),
                         standing.path("applied_index").asLong(),
-                        Figures.bytes(standing.path("free_heap_bytes").asLong()),
+                        DisplayFormats.bytes(standing.path("free_heap_bytes").asLong()),
                         fault.isEmpty() ? failure.path("why").asText("-") : fault);
             });
             return table;

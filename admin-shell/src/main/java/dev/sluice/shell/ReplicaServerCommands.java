@@ -30,7 +30,7 @@ final class ReplicaServerCommands {
             footer = {"Examples:", "  disk_capacity", "  disk_capacity -n 10.0.0.1:34801 -a orders"})
     private static final class DiskCapacity extends SessionCommand {
         @Mixin
-        private AppOnServers servers;
+        private AppAndServerOptions servers;
 
         DiskCapacity(ShellSession session) {
             super(session);
@@ -38,7 +38,7 @@ final class ReplicaServerCommands {
 
         @Override
         public Integer call() {
-            ReplicaServers.Answers<TextTable> disks = servers.ask(
+            ReplicaServerSelector.Answers<TextTable> disks = servers.ask(
                     session,
                     server -> Optional.of(DiskView.of(server, session.admin().diskInfo(server, servers.app()))));
             session.print(json, disks.byServer().values().toArray(TextTable[]::new));
@@ -59,7 +59,7 @@ final class ReplicaServerCommands {
             })
     private static final class QueryReplicaInfo extends SessionCommand {
         @Mixin
-        private AppOnServers servers;
+        private AppAndServerOptions servers;
 
         @Option(
                 names = {"-d", "--detailed"},
@@ -72,7 +72,7 @@ final class ReplicaServerCommands {
 
         @Override
         public Integer call() {
-            ReplicaServers.Answers<List<TextTable>> replicas = servers.ask(session, this::tables);
+            ReplicaServerSelector.Answers<List<TextTable>> replicas = servers.ask(session, this::tables);
             session.print(
                     json,
                     replicas.byServer().values().stream().flatMap(List::stream).toArray(TextTable[]::new));
@@ -113,7 +113,7 @@ final class ReplicaServerCommands {
             })
     private static final class QueryReplicaDecree extends SessionCommand {
         @Mixin
-        private ReplicaServers servers;
+        private ReplicaServerSelector servers;
 
         @Option(
                 names = {"-g", "--gpid"},
@@ -129,7 +129,7 @@ final class ReplicaServerCommands {
         @Override
         public Integer call() {
             Gpid partition = OperationCommands.gpid(gpid);
-            ReplicaServers.Answers<Long> decrees = servers.ask(
+            ReplicaServerSelector.Answers<Long> decrees = servers.ask(
                     session,
                     "a replica of " + partition,
                     server -> Optional.of(session.admin().replicaDecree(server, partition)));

@@ -94,13 +94,13 @@ final class ScheduleCommands {
         public Integer call() {
             ScheduleChange change = ScheduleChange.NONE;
             change = directory.isEmpty() ? change : change.to(ServerPath.of(directory));
-            change = every.isEmpty() ? change : change.every(Figures.time("--every", every));
+            change = every.isEmpty() ? change : change.every(DisplayFormats.time("--every", every));
             change = at.isEmpty() ? change : change.at(at, zone());
             change = keep == 0 ? change : change.keep(keep);
-            change = keepFor.isEmpty() ? change : change.keepFor(Figures.time("--keep-for", keepFor));
+            change = keepFor.isEmpty() ? change : change.keepFor(DisplayFormats.time("--keep-for", keepFor));
             if (!fullEvery.isEmpty()) {
                 change = change.fullEvery(
-                        fullEvery.equals("never") ? Duration.ZERO : Figures.time("--full-every", fullEvery));
+                        fullEvery.equals("never") ? Duration.ZERO : DisplayFormats.time("--full-every", fullEvery));
             }
             if (on && off) {
                 throw new ShellFailure("--on and --off: which of the two?");
@@ -127,15 +127,17 @@ final class ScheduleCommands {
             table.add(
                     each.app(),
                     each.everySeconds() > 0
-                            ? "every " + Figures.time(Duration.ofSeconds(each.everySeconds()))
+                            ? "every " + DisplayFormats.time(Duration.ofSeconds(each.everySeconds()))
                             : "at " + String.join(",", each.at()) + " " + each.zone(),
                     each.isOff() ? "off" : session.time(each.nextMs()),
                     each.keep(),
-                    each.keepSeconds() == 0 ? "-" : Figures.time(Duration.ofSeconds(each.keepSeconds())),
+                    each.keepSeconds() == 0 ? "-" : DisplayFormats.time(Duration.ofSeconds(each.keepSeconds())),
                     each.directory(),
                     each.policy().isEmpty() ? "-" : each.policy(),
                     each.waitsFor().isEmpty() ? "-" : each.waitsFor(),
-                    each.fullEverySeconds() == 0 ? "-" : Figures.time(Duration.ofSeconds(each.fullEverySeconds())));
+                    each.fullEverySeconds() == 0
+                            ? "-"
+                            : DisplayFormats.time(Duration.ofSeconds(each.fullEverySeconds())));
         }
         session.print(json, table);
     }

@@ -81,7 +81,7 @@ final class Shell {
     int run(String line) {
         List<List<String>> split;
         try {
-            split = Words.commands(line);
+            split = CommandTokenizer.commands(line);
         } catch (IllegalArgumentException e) {
             session.err().println("ERROR: " + e.getMessage());
             session.err().flush();

@@ -25,7 +25,7 @@ final class ShellSession {
     private final boolean jsonAlways;
     private final boolean live;
     private final ZoneId zone;
-    private final Interruption interruption = new Interruption();
+    private final InterruptSignal interruption = new InterruptSignal();
     private String tableInUse = "";
     private long epochInUse;
     private boolean exited;
@@ -76,7 +76,7 @@ final class ShellSession {
         return TIME.format(Instant.ofEpochMilli(ms).atZone(zone));
     }
 
-    Interruption interruption() {
+    InterruptSignal interruption() {
         return interruption;
     }
 

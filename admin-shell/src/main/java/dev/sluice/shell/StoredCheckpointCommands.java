@@ -85,7 +85,7 @@ final class StoredCheckpointCommands {
                         each.epoch(),
                         each.app(),
                         session.time(each.startedAtMs()),
-                        !each.isGood() ? "-" : session.json(json) ? each.bytes() : Figures.bytes(each.bytes()),
+                        !each.isGood() ? "-" : session.json(json) ? each.bytes() : DisplayFormats.bytes(each.bytes()),
                         each.isGood() ? each.rows() : "-",
                         !each.isGood() ? each.fault() : each.equals(newest.get(each.app())) ? "newest good" : "good",
                         each.parentEpoch() == 0 ? "-" : each.parentEpoch());
@@ -94,7 +94,11 @@ final class StoredCheckpointCommands {
             long nowMs = new SystemClock().wallMs();
             newest.forEach((name, each) -> {
                 long seconds = Math.max(0, nowMs - each.startedAtMs()) / 1000;
-                ages.add(name, each.epoch(), session.json(json) ? seconds : Figures.duration(seconds), each.place());
+                ages.add(
+                        name,
+                        each.epoch(),
+                        session.json(json) ? seconds : DisplayFormats.duration(seconds),
+                        each.place());
             });
             session.print(json, all, ages);
             return Shell.DONE;

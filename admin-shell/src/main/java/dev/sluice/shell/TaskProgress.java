@@ -56,9 +56,10 @@ public final class TaskProgress implements AutoCloseable {
             return task + " " + count + rate;
         }
         int percent = (int) Math.min(100, 100.0 * count / total);
-        String estimate =
-                count == 0 || count >= total ? "" : " ETA " + Figures.duration((long) ((total - count) / perSecond));
-        return task + " " + Figures.progress(percent) + " " + count + "/" + total + rate + estimate;
+        String estimate = count == 0 || count >= total
+                ? ""
+                : " ETA " + DisplayFormats.duration((long) ((total - count) / perSecond));
+        return task + " " + DisplayFormats.progress(percent) + " " + count + "/" + total + rate + estimate;
     }
 
     @Override

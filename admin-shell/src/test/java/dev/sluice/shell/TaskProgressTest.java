@@ -32,10 +32,10 @@ class TaskProgressTest {
 
     @Test
     void figuresAreWrittenForPeople() {
-        assertThat(Figures.bytes(1023)).isEqualTo("1023 B");
-        assertThat(Figures.bytes(1536)).isEqualTo("1.5 KiB");
-        assertThat(Figures.bytes(3L << 40)).isEqualTo("3.0 TiB");
-        assertThat(Figures.duration(62)).isEqualTo("1:02");
-        assertThat(Figures.duration(3723)).isEqualTo("1:02:03");
+        assertThat(DisplayFormats.bytes(1023)).isEqualTo("1023 B");
+        assertThat(DisplayFormats.bytes(1536)).isEqualTo("1.5 KiB");
+        assertThat(DisplayFormats.bytes(3L << 40)).isEqualTo("3.0 TiB");
+        assertThat(DisplayFormats.duration(62)).isEqualTo("1:02");
+        assertThat(DisplayFormats.duration(3723)).isEqualTo("1:02:03");
     }
 }

@@ -11,7 +11,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class BackupImport {
         long startMs = clock.nowMs();
         long nowWallMs = clock.wallMs();
         int count = partitions == 0 ? backup.partitions().size() : partitions;
-        BuildText text = new BuildText();
+        BuildProgressFormatter text = new BuildProgressFormatter();
         BuildResult result = new BackupConverter(backup, set.store(), set.location(), temporary, nowWallMs)
                 .build(partitions, stop, progress -> {
                     long elapsedMs = clock.nowMs() - startMs;
@@ -65,7 +65,7 @@ final class BackupImport {
                 });
         line.clear();
         return set.text() + ": " + CountFormat.of(result.rows(), "row") + " of table '" + backup.appName() + "' in "
-                + CountFormat.of(count, "partition") + ", " + Figures.bytes(result.bytes());
+                + CountFormat.of(count, "partition") + ", " + DisplayFormats.bytes(result.bytes());
     }
 
     /** Reads the whole backup, checks its files against its metadata, and returns the row count. */

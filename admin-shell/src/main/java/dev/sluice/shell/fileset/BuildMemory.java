@@ -1,6 +1,6 @@
 package dev.sluice.shell.fileset;
 
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 
 /**
  * Derives the build's memory budget from the limit for the whole process. The JVM's overhead (classes, compiled code, stacks, young
@@ -21,15 +21,15 @@ final class BuildMemory {
     static long of(ByteSize process, long heapBytesMax) {
         long bytes = process.bytes() - JAVA_BYTES;
         if (bytes < BUILD_BYTES_MIN) {
-            throw new IllegalArgumentException("--memory: " + Figures.bytes(process.bytes()) + ", expected "
-                    + Figures.bytes(JAVA_BYTES + BUILD_BYTES_MIN)
+            throw new IllegalArgumentException("--memory: " + DisplayFormats.bytes(process.bytes()) + ", expected "
+                    + DisplayFormats.bytes(JAVA_BYTES + BUILD_BYTES_MIN)
                     + " or more: it is for the whole process, of which Java takes "
-                    + Figures.bytes(JAVA_BYTES));
+                    + DisplayFormats.bytes(JAVA_BYTES));
         }
         long possible = heapBytesMax / 100 * HEAP_PERCENT_MAX;
         if (bytes > possible) {
-            throw new IllegalArgumentException("--memory: " + Figures.bytes(process.bytes()) + ", at most "
-                    + Figures.bytes(JAVA_BYTES + possible)
+            throw new IllegalArgumentException("--memory: " + DisplayFormats.bytes(process.bytes()) + ", at most "
+                    + DisplayFormats.bytes(JAVA_BYTES + possible)
                     + " are possible here: this is what the machine has, or what SLUICE_JAVA_OPTIONS (-Xmx) allow");
         }
         return bytes;

@@ -12,7 +12,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
     private InputOptions input;
 
     @Mixin
-    private SetPlace place;
+    private OutputSetOptions place;
 
     @Option(
             names = {"-p", "--partitions"},
@@ -135,7 +135,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         long startMs = new SystemClock().nowMs();
         FileSetBuilder builder = builder(set);
-        return LongWork.run(err, NOTHING_NEW, (stop, line) -> {
+        return InterruptibleCommand.run(err, NOTHING_NEW, (stop, line) -> {
             try (RowSource rows = input.open(Optional.ofNullable(badRowsFile));
                     BadRowsFile badRows = BadRowsFile.open(badRowsFile)) {
                 BuildResult result = builder.build(rows, stop, show(line, startMs), badRows);
@@ -185,7 +185,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
 
     private static Consumer<BuildProgress> show(ProgressDisplay line, long startMs) {
         SystemClock clock = new SystemClock();
-        BuildText text = new BuildText();
+        BuildProgressFormatter text = new BuildProgressFormatter();
         return progress -> {
             long elapsedMs = clock.nowMs() - startMs;
             text.note(progress, elapsedMs);
@@ -202,7 +202,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
                 set.text(),
                 CountFormat.of(result.rows(), "row"),
                 CountFormat.of(result.files(), "file"),
-                Figures.bytes(result.bytes()),
+                DisplayFormats.bytes(result.bytes()),
                 elapsedMs / 1000.0,
                 CountFormat.of(result.rows() * 1000 / elapsedMs, "row"));
         if (result.duplicates() > 0) {

@@ -7,7 +7,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -52,12 +52,13 @@ final class FilesetCopyCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--to=" + to + ": expected a path in the store of the set, without a scheme");
         }
-        return LongWork.run(spec.commandLine().getErr(), "stopped, nothing of the copy is left", (stop, line) -> {
-            try (OpenSet old = set.open()) {
-                copy(old, stop, line);
-                return 0;
-            }
-        });
+        return InterruptibleCommand.run(
+                spec.commandLine().getErr(), "stopped, nothing of the copy is left", (stop, line) -> {
+                    try (OpenSet old = set.open()) {
+                        copy(old, stop, line);
+                        return 0;
+                    }
+                });
     }
 
     private void copy(OpenSet old, StopSignal stop, ProgressDisplay line)
@@ -80,7 +81,8 @@ final class FilesetCopyCommand implements Callable<Integer> {
                                 .mapToInt(manifest -> manifest.files().size())
                                 .sum(),
                         "file"),
-                Figures.bytes(manifests.stream().mapToLong(Manifest::totalBytes).sum()),
+                DisplayFormats.bytes(
+                        manifests.stream().mapToLong(Manifest::totalBytes).sum()),
                 (new SystemClock().nowMs() - startMs) / 1000.0);
         out.flush();
     }
@@ -92,7 +94,8 @@ final class FilesetCopyCommand implements Callable<Integer> {
             long all = copied.addAndGet(bytes);
             if (line.isDue(elapsedMs)) {
                 line.show(
-                        Figures.bytes(all) + " copied, " + Figures.bytes(all * 1000 / Math.max(1, elapsedMs)) + "/s",
+                        DisplayFormats.bytes(all) + " copied, "
+                                + DisplayFormats.bytes(all * 1000 / Math.max(1, elapsedMs)) + "/s",
                         elapsedMs);
             }
         };

@@ -17,7 +17,7 @@ import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.view.TextTable;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -90,7 +90,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
                 .add("path", opened.text())
                 .add("app_name", backup.appName())
                 .add("partition_count", backup.partitions().size())
-                .add("size", Figures.bytes(backup.bytes()))
+                .add("size", DisplayFormats.bytes(backup.bytes()))
                 .add(
                         "Sluice loads it",
                         "once 'sluice fileset import' or 'restore_app --through' has made a file set of it");
@@ -146,7 +146,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
                 newest += new Manifest(manifest.files().subList(all - own, all)).totalBytes();
             }
         }
-        return layers < 2 ? "1" : "up to " + layers + ", the newest with " + Figures.bytes(newest);
+        return layers < 2 ? "1" : "up to " + layers + ", the newest with " + DisplayFormats.bytes(newest);
     }
 
     private static String loadable(List<String> faults) {
@@ -180,7 +180,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
                 .add("Pegasus loads it", loadable(pegasusFaults))
                 .add("files", files.size())
                 .add("layers", layers(manifests))
-                .add("size", Figures.bytes(bytes));
+                .add("size", DisplayFormats.bytes(bytes));
         if (isKnown) {
             long rows = manifests.stream()
                     .mapToLong(manifest -> manifest.rows().orElseThrow())
@@ -251,7 +251,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
                     manifest.rows().isPresent()
                             ? String.format(Locale.ROOT, "%,d", manifest.rows().getAsLong())
                             : "?",
-                    Figures.bytes(manifest.totalBytes()),
+                    DisplayFormats.bytes(manifest.totalBytes()),
                     "#".repeat(bar),
                     manifest.digest().substring(0, DIGEST_CHARACTERS_SHOWN));
         }

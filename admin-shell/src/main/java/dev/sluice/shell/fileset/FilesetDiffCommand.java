@@ -13,7 +13,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.TextTable;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         List<String> args = storeArgs == null ? List.of() : storeArgs;
-        return LongWork.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
+        return InterruptibleCommand.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
             try (OpenSet one = OpenSet.of(old, args);
                     OpenSet other = OpenSet.of(next, args)) {
                 return compare(one, other, stop);
@@ -164,8 +164,8 @@ final class FilesetDiffCommand implements Callable<Integer> {
                 .add("rows", text(before.rows()), text(after.rows()), change(before.rows(), after.rows()))
                 .add(
                         "size",
-                        Figures.bytes(before.bytes()),
-                        Figures.bytes(after.bytes()),
+                        DisplayFormats.bytes(before.bytes()),
+                        DisplayFormats.bytes(after.bytes()),
                         change(OptionalLong.of(before.bytes()), OptionalLong.of(after.bytes())));
     }
 
@@ -180,8 +180,8 @@ final class FilesetDiffCommand implements Callable<Integer> {
                     text(one.rows()),
                     text(other.rows()),
                     change(one.rows(), other.rows()),
-                    Figures.bytes(one.totalBytes()),
-                    Figures.bytes(other.totalBytes()),
+                    DisplayFormats.bytes(one.totalBytes()),
+                    DisplayFormats.bytes(other.totalBytes()),
                     change(OptionalLong.of(one.totalBytes()), OptionalLong.of(other.totalBytes())));
         }
         return table;

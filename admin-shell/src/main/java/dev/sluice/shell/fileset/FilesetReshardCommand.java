@@ -16,7 +16,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -109,13 +109,14 @@ final class FilesetReshardCommand implements Callable<Integer> {
         if (valueVersion != null && valueVersion != 0 && valueVersion != 1) {
             throw new ParameterException(spec.commandLine(), "--value-version=" + valueVersion + ": expected 0 or 1");
         }
-        return LongWork.run(spec.commandLine().getErr(), "stopped, nothing of the new set is left", (stop, line) -> {
-            try (OpenSet old = set.open();
-                    OpenSet target = target(old)) {
-                reshard(old, target, stop, line);
-                return 0;
-            }
-        });
+        return InterruptibleCommand.run(
+                spec.commandLine().getErr(), "stopped, nothing of the new set is left", (stop, line) -> {
+                    try (OpenSet old = set.open();
+                            OpenSet target = target(old)) {
+                        reshard(old, target, stop, line);
+                        return 0;
+                    }
+                });
     }
 
     private OpenSet target(OpenSet old) throws SourceException, IOException {
@@ -163,7 +164,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
                     CountFormat.of(result.rows(), "row"),
                     CountFormat.of(partitions, "partition"),
                     CountFormat.of(result.files(), "file"),
-                    Figures.bytes(result.bytes()),
+                    DisplayFormats.bytes(result.bytes()),
                     (new SystemClock().nowMs() - startMs) / 1000.0);
             out.flush();
         } finally {
@@ -188,14 +189,14 @@ final class FilesetReshardCommand implements Callable<Integer> {
             if (line.isDue(elapsedMs) && rows > 0) {
                 String eta = rowsTotal == 0
                         ? "?"
-                        : Figures.duration(elapsedMs * Math.max(0, rowsTotal - rows) / rows / 1000);
+                        : DisplayFormats.duration(elapsedMs * Math.max(0, rowsTotal - rows) / rows / 1000);
                 line.show(
                         String.format(
                                 Locale.ROOT,
                                 "%s, %s/s, %s written, ETA %s",
                                 CountFormat.of(rows, "row"),
                                 CountFormat.of(rows * 1000 / Math.max(1, elapsedMs), "row"),
-                                Figures.bytes(progress.sstBytesWritten()),
+                                DisplayFormats.bytes(progress.sstBytesWritten()),
                                 eta),
                         elapsedMs);
             }

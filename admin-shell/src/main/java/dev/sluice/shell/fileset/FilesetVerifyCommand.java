@@ -20,7 +20,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -89,7 +89,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        return LongWork.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
+        return InterruptibleCommand.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
             try (OpenSet opened = set.open()) {
                 PegasusBackup backup = BackupImport.find(
                                 opened.place(), opened.location().directory())
@@ -101,7 +101,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                     out.println(opened.text() + ": a backup of Pegasus, "
                             + CountFormat.of(backup.partitions().size(), "partition") + ", "
                             + CountFormat.of(rows, "row") + ", "
-                            + Figures.bytes(backup.bytes()) + ", all right");
+                            + DisplayFormats.bytes(backup.bytes()) + ", all right");
                     out.flush();
                     return 0;
                 }
@@ -167,7 +167,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                     opened.text(),
                     CountFormat.of(info.partitionCount(), "partition"),
                     CountFormat.of(rows.get(), "row"),
-                    Figures.bytes(bytes.get()),
+                    DisplayFormats.bytes(bytes.get()),
                     faults.get() == 0 ? "all right" : CountFormat.of(faults.get(), "fault"));
             out.flush();
             return faults.get() == 0 ? 0 : 1;
@@ -323,9 +323,9 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                                 partitions,
                                 CountFormat.of(info.partitionCount(), "partition"),
                                 CountFormat.of(rows.get(), "row"),
-                                Figures.bytes(bytes.get()),
+                                DisplayFormats.bytes(bytes.get()),
                                 CountFormat.of(faults.get(), "fault"),
-                                Figures.duration(leftSeconds)),
+                                DisplayFormats.duration(leftSeconds)),
                         elapsedMs);
             }
         }

@@ -509,7 +509,7 @@ class FilesetCommandTest {
 
     @Test
     void aProgressLineHasRateAndEstimate() {
-        BuildText text = new BuildText();
+        BuildProgressFormatter text = new BuildProgressFormatter();
         BuildProgress reading = new BuildProgress(BuildProgress.Phase.READING, 500_000, 50, 100, 0, 0);
         assertThat(text.line(reading, 10_000))
                 .isEqualTo(
@@ -517,7 +517,7 @@ class FilesetCommandTest {
         BuildProgress writing = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 0, 0);
         assertThat(text.line(writing, 20_000)).contains("0 rows  0 rows/s");
         BuildProgress atOnce = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 1_000_000, 1 << 20);
-        assertThat(new BuildText().line(atOnce, 20_000)).contains("1,000,000 rows  50,000 rows/s");
+        assertThat(new BuildProgressFormatter().line(atOnce, 20_000)).contains("1,000,000 rows  50,000 rows/s");
         BuildProgress later = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 500_000, 1 << 20);
         assertThat(text.line(later, 30_000))
                 .isEqualTo(

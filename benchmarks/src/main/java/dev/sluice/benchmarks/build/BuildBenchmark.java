@@ -5,7 +5,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -155,7 +155,7 @@ public final class BuildBenchmark implements Callable<Integer> {
                         + " %d rounds, median (least-most)%n%s%n%n",
                 input.rows(),
                 valueBytes,
-                Figures.bytes(input.bytes()),
+                DisplayFormats.bytes(input.bytes()),
                 partitions,
                 rounds,
                 BuildReport.written(results));

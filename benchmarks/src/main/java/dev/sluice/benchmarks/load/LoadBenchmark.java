@@ -9,7 +9,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.TaskProgress;
 import dev.sluice.shell.fileset.ByteSize;
 import dev.sluice.shell.fileset.StopOnExit;
@@ -254,7 +254,7 @@ public final class LoadBenchmark implements Callable<Integer> {
                         + " process; log not fsynced; %d rounds, median (least-most)%n%n",
                 set.rows().rows(),
                 valueBytes,
-                Figures.bytes(set.bytes()),
+                DisplayFormats.bytes(set.bytes()),
                 set.sst().size(),
                 partitions,
                 Cluster.REPLICAS,

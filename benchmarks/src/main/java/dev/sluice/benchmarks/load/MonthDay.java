@@ -1,6 +1,6 @@
 package dev.sluice.benchmarks.load;
 
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.Locale;
 import java.util.Map;
@@ -39,7 +39,7 @@ record MonthDay(int number, double seconds, Disk disk, long openFiles, long live
 
     String describe() {
         String byMode = MonthRun.MODES.stream()
-                .map(mode -> MonthRun.appName(mode) + " " + Figures.bytes(app(mode).disk.bytes) + " in "
+                .map(mode -> MonthRun.appName(mode) + " " + DisplayFormats.bytes(app(mode).disk.bytes) + " in "
                         + app(mode).disk.sstFiles + " SST")
                 .collect(Collectors.joining(", "));
         return String.format(
@@ -47,7 +47,7 @@ record MonthDay(int number, double seconds, Disk disk, long openFiles, long live
                 "day %2d, %.1f s: heap %s, %d open files; %s",
                 number,
                 seconds,
-                Figures.bytes(liveHeapBytes),
+                DisplayFormats.bytes(liveHeapBytes),
                 openFiles,
                 byMode);
     }

@@ -7,7 +7,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.dist.logging.Logging;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.fileset.ByteSize;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
@@ -124,7 +124,7 @@ public final class VisibleBenchmark implements Callable<Integer> {
                 "%n%,d rows: %s of TSV, %d partitions, 3 replicas, all servers in one process; %d rounds, median"
                         + " (least-most)%n%n",
                 input.rows(),
-                Figures.bytes(input.bytes()),
+                DisplayFormats.bytes(input.bytes()),
                 partitions,
                 rounds);
         out.println(table("sluice", own));

@@ -6,11 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Formats sizes, durations and progress in human-readable form. */
-public final class Figures {
+public final class DisplayFormats {
     private static final Pattern TIME = Pattern.compile("([1-9][0-9]{0,6})([mhd])");
     private static final int BAR_WIDTH = 30;
 
-    private Figures() {}
+    private DisplayFormats() {}
 
     /** Formats a size, such as {@code 12.3 MiB}. */
     public static String bytes(long bytes) {

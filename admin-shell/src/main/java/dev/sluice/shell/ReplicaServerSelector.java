@@ -14,7 +14,7 @@ import java.util.function.Function;
 import picocli.CommandLine.Option;
 
 /** The {@code -n} option, which selects the replica servers that a command queries sequentially. */
-final class ReplicaServers {
+final class ReplicaServerSelector {
     @Option(
             names = {"-n", "--node"},
             defaultValue = "",

@@ -7,9 +7,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code -n} and {@code -a} options, which select the replica servers to query and optionally one app. */
-final class AppOnServers {
+final class AppAndServerOptions {
     @Mixin
-    private ReplicaServers servers;
+    private ReplicaServerSelector servers;
 
     @Option(
             names = {"-a", "--app_name"},
@@ -23,8 +23,8 @@ final class AppOnServers {
         return app;
     }
 
-    /** Delegates to {@link ReplicaServers#ask}. If no app is selected, every server is expected to return a result. */
-    <T> ReplicaServers.Answers<T> ask(ShellSession session, Function<HostPort, Optional<T>> question) {
+    /** Delegates to {@link ReplicaServerSelector#ask}. If no app is selected, every server is expected to return a result. */
+    <T> ReplicaServerSelector.Answers<T> ask(ShellSession session, Function<HostPort, Optional<T>> question) {
         return servers.ask(session, app.isEmpty() ? "" : "a replica of '" + app + "'", question);
     }
 }

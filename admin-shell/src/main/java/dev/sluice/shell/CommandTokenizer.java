@@ -7,20 +7,20 @@ import java.util.List;
  * Splits a line into commands and words. Whitespace separates words and {@code ;} separates commands, except inside single or double
  * quotes. A backslash is literal, because keys and values have their own escapes; only {@code \"} inside double quotes is unescaped.
  */
-final class Words {
+final class CommandTokenizer {
     private final String line;
     private final List<List<String>> commands = new ArrayList<>();
     private List<String> words = new ArrayList<>();
     private final StringBuilder word = new StringBuilder();
     private boolean inWord;
 
-    private Words(String line) {
+    private CommandTokenizer(String line) {
         this.line = line;
     }
 
     /** Returns the non-empty commands of a line. Throws {@link IllegalArgumentException} for an unclosed quote. */
     static List<List<String>> commands(String line) {
-        return new Words(line).split();
+        return new CommandTokenizer(line).split();
     }
 
     private List<List<String>> split() {

@@ -2,11 +2,11 @@ package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.Figures;
+import dev.sluice.shell.DisplayFormats;
 import java.util.Locale;
 
 /** Formats the progress line of a build. */
-final class BuildText {
+final class BuildProgressFormatter {
     private static final int BAR_CHARACTERS = 24;
     private static final double FRACTION_FOR_ESTIMATE_MIN = 0.01;
 
@@ -37,7 +37,7 @@ final class BuildText {
                 (int) (fraction * 100),
                 CountFormat.of(rows(progress), "row"),
                 CountFormat.of(rate(progress, elapsedMs), "row"),
-                Figures.bytes(progress.sstBytesWritten()),
+                DisplayFormats.bytes(progress.sstBytesWritten()),
                 eta(fraction, elapsedMs));
     }
 
@@ -55,6 +55,6 @@ final class BuildText {
     private static String eta(double fraction, long elapsedMs) {
         return fraction < FRACTION_FOR_ESTIMATE_MIN
                 ? "?"
-                : Figures.duration(Math.round(elapsedMs * (1 - fraction) / fraction / 1000));
+                : DisplayFormats.duration(Math.round(elapsedMs * (1 - fraction) / fraction / 1000));
     }
 }

@@ -4,7 +4,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** Delivers Ctrl-C to the running command, so that it stops waiting while the shell keeps running. */
-final class Interruption {
+final class InterruptSignal {
     private final Semaphore asked = new Semaphore(0);
 
     /** Signals that the user pressed Ctrl-C. */

@@ -10,12 +10,12 @@ import java.io.PrintWriter;
 
 /** A long-running command body that reports progress and can be interrupted. */
 @FunctionalInterface
-interface LongWork {
+interface InterruptibleCommand {
     /** Returns the exit code. */
     int run(StopSignal stop, ProgressDisplay line) throws SourceException, IOException, StoppedException;
 
     /** Runs the work and returns its exit code. A failure or interruption is printed as one line. */
-    static int run(PrintWriter err, String whenStopped, LongWork work) {
+    static int run(PrintWriter err, String whenStopped, InterruptibleCommand work) {
         StopSignal stop = new StopSignal();
         ProgressDisplay line = new ProgressDisplay(err, ConsoleCheck.isTerminal());
         try (StopOnExit ignored = new StopOnExit(stop)) {

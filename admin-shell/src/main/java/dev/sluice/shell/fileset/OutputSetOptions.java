@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options that specify where to write a set: root, cluster and app, as in {@code start_bulk_load}. */
-final class SetPlace {
+final class OutputSetOptions {
     @Option(
             names = {"-r", "--root"},
             required = true,
