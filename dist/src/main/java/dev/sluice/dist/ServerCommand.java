@@ -70,7 +70,7 @@ abstract class ServerCommand implements Callable<Integer> {
         // Until the server runs there is nothing to close.
         Signals.register("TERM", () -> System.exit(0));
         Running running = start(config);
-        ServerEnd end = ServerEnd.of(running.server());
+        ServerShutdown end = ServerShutdown.of(running.server());
         var unused = running.failed()
                 .whenComplete((nothing, failure) -> end.byItself(failure == null ? 0 : exitCode(failure)));
         if (endWithParent) {

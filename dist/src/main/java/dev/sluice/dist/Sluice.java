@@ -5,7 +5,7 @@ import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.dist.demo.DemoCommand;
 import dev.sluice.dist.doctor.DoctorCommand;
-import dev.sluice.dist.logging.QuietStart;
+import dev.sluice.dist.logging.QuietLogbackProvider;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.fileset.FilesetCommand;
 import java.io.IOException;
@@ -51,8 +51,8 @@ public final class Sluice {
     /** Runs a command and exits with its code: 0 for success, 1 for failure, 2 for a usage error. */
     public static void main(String[] args) {
         // Tools log only warnings; server and cluster commands configure their own logging.
-        QuietStart.use();
-        System.exit(NamedCommand.of(Sluice.class, args)
+        QuietLogbackProvider.use();
+        System.exit(LazyCommandLine.of(Sluice.class, args)
                 .setExecutionExceptionHandler(new Failed())
                 .setParameterExceptionHandler(new WronglyUsed())
                 .execute(args));

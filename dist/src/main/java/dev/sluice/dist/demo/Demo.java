@@ -169,7 +169,7 @@ final class Demo {
         long wrong = 0;
         long start = System.nanoTime();
         try (TaskProgress line = new TaskProgress("Reading back", built.rows(), "rows", progress, live)) {
-            for (ReadBack pass : ReadBack.passes(table, built.duplicates())) {
+            for (ReadBackVerifier pass : ReadBackVerifier.passes(table, built.duplicates())) {
                 readBack(pass, line);
                 long wrongInPass = pass.finish();
                 if (wrong == 0 && wrongInPass > 0) {
@@ -186,7 +186,7 @@ final class Demo {
         return wrong == 0;
     }
 
-    private void readBack(ReadBack pass, TaskProgress line) throws IOException {
+    private void readBack(ReadBackVerifier pass, TaskProgress line) throws IOException {
         try (RowSource rows = input.open()) {
             Row row = nextGood(rows);
             while (row != null) {

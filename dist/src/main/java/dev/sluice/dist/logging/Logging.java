@@ -53,7 +53,7 @@ public enum Logging {
 
     /** Configured in code, because parsing an XML configuration takes as long as many tools take to run. */
     private static void beQuiet(LoggerContext context) {
-        ToolLines lines = new ToolLines();
+        LazyPatternEncoder lines = new LazyPatternEncoder();
         lines.setContext(context);
         lines.start();
         ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();

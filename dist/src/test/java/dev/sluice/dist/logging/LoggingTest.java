@@ -76,7 +76,7 @@ class LoggingTest {
         private Tool() {}
 
         public static void main(String[] args) {
-            QuietStart.use();
+            QuietLogbackProvider.use();
             LoggerFactory.getLogger(Tool.class).info("what it does");
             LoggerFactory.getLogger(Tool.class).warn("a warning");
             LoggerFactory.getLogger("io.netty").warn("a warning of a library");

@@ -12,8 +12,8 @@ import picocli.CommandLine.Model.CommandSpec;
  * Builds the picocli model only for the requested subcommand. Scanning the options of all subcommands would take longer than many commands
  * take to run.
  */
-final class NamedCommand {
-    private NamedCommand() {}
+final class LazyCommandLine {
+    private LazyCommandLine() {}
 
     /**
      * Returns a command line that behaves like that of {@code all} for these arguments.

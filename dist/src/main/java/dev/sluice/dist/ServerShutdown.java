@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
  * Coordinates the shutdown of a server process, closing the server exactly once. After SIGTERM the exit code shows whether the shutdown was
  * clean; a service manager may treat the JVM's default of 143 as a failure.
  */
-final class ServerEnd {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerEnd.class);
+final class ServerShutdown {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerShutdown.class);
 
     private final AutoCloseable server;
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -19,13 +19,13 @@ final class ServerEnd {
     private boolean isClosed;
     private boolean isClean = true;
 
-    private ServerEnd(AutoCloseable server) {
+    private ServerShutdown(AutoCloseable server) {
         this.server = server;
     }
 
     /** Installs the handlers that close the server when the process is signaled to terminate. */
-    static ServerEnd of(AutoCloseable server) {
-        ServerEnd end = new ServerEnd(server);
+    static ServerShutdown of(AutoCloseable server) {
+        ServerShutdown end = new ServerShutdown(server);
         Shutdown.onSignal(end::close, end.ended);
         Signals.register("TERM", end::ask);
         return end;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The encoder for {@link Logging#QUIET}. It compiles its pattern lazily, because that loads the time zone database and most tools never
  * log.
  */
-final class ToolLines extends EncoderBase<ILoggingEvent> {
+final class LazyPatternEncoder extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};
 
     private @Nullable PatternLayoutEncoder lines;

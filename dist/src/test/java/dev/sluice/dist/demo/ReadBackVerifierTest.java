@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the demo's verification detects wrong rows and missing rows. */
-final class ReadBackTest {
+final class ReadBackVerifierTest {
     private static final int TIMEOUT_MS = 60_000;
 
     @TempDir
@@ -55,7 +55,7 @@ final class ReadBackTest {
 
     @Test
     void rowsThatAreThereAreRight() {
-        ReadBack readBack = ReadBack.passes(table, 0).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0).get(0);
 
         expect(readBack, "a", "", "last");
         expect(readBack, "b", "s", "1");
@@ -65,7 +65,7 @@ final class ReadBackTest {
 
     @Test
     void ofAKeyThatComesTwiceTheLastRowCounts() {
-        ReadBack readBack = ReadBack.passes(table, 0).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0).get(0);
 
         expect(readBack, "a", "", "first");
         expect(readBack, "a", "", "last");
@@ -75,7 +75,7 @@ final class ReadBackTest {
 
     @Test
     void anEarlierRowThatWonIsWrong() {
-        ReadBack readBack = ReadBack.passes(table, 0).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0).get(0);
 
         expect(readBack, "a", "", "last");
         expect(readBack, "a", "", "later still");
@@ -86,7 +86,7 @@ final class ReadBackTest {
 
     @Test
     void aMissingRowIsWrong() {
-        ReadBack readBack = ReadBack.passes(table, 0).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0).get(0);
 
         expect(readBack, "b", "s", "1");
         expect(readBack, "nobody", "s", "1");
@@ -97,7 +97,7 @@ final class ReadBackTest {
 
     @Test
     void manyKeysThatComeTwiceAreReadInPassesThatTogetherReadEachOnce() {
-        List<ReadBack> passes = ReadBack.passes(table, 10, 4);
+        List<ReadBackVerifier> passes = ReadBackVerifier.passes(table, 10, 4);
         assertThat(passes).hasSize(6);
         for (int row = 0; row < 100; row++) {
             byte[] key = bytes("key" + row);
@@ -108,7 +108,7 @@ final class ReadBackTest {
 
     @Test
     void moreWrongRowsThanAreKeptAreWrongAllTheSame() {
-        ReadBack readBack = ReadBack.passes(table, 0, 2).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0, 2).get(0);
 
         for (String key : List.of("x", "y", "z")) {
             expect(readBack, key, "", "1");
@@ -121,7 +121,7 @@ final class ReadBackTest {
     /** A row whose data was not retained may be correct, but that is unknown, so it is not counted as correct. */
     @Test
     void whatWasNotKeptIsNotCalledRight() {
-        ReadBack readBack = ReadBack.passes(table, 0, 1).get(0);
+        ReadBackVerifier readBack = ReadBackVerifier.passes(table, 0, 1).get(0);
 
         expect(readBack, "a", "", "first");
         expect(readBack, "b", "s", "first");
@@ -130,7 +130,7 @@ final class ReadBackTest {
         assertThat(readBack.finish()).isEqualTo(1);
     }
 
-    private static void expect(ReadBack readBack, String hashKey, String sortKey, String value) {
+    private static void expect(ReadBackVerifier readBack, String hashKey, String sortKey, String value) {
         readBack.expect(bytes(hashKey), bytes(sortKey), bytes(value));
     }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests the exit code of a server that receives SIGTERM. */
-class ServerEndTest {
+class ServerShutdownTest {
     @Test
     void aServerThatIsAskedToEndEndsWithItsOwnResult() throws Exception {
         assertThat(exitCodeAfterSigterm("clean")).isZero();
@@ -46,7 +46,7 @@ class ServerEndTest {
         private Child() {}
 
         public static void main(String[] args) throws InterruptedException {
-            ServerEnd end = ServerEnd.of(() -> {
+            ServerShutdown end = ServerShutdown.of(() -> {
                 System.out.println("closed");
                 if (args[0].equals("broken")) {
                     throw new IllegalStateException("a file cannot be closed");

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * matches, and those left at the end are errors. To bound memory, an input with many duplicate keys is checked in several passes, each over
  * a share of the keys. Exceeding the mismatch limit always means that rows are wrong.
  */
-final class ReadBack {
+final class ReadBackVerifier {
     private static final int REQUESTS_IN_FLIGHT_MAX = 256;
     private static final int EXAMPLES_MAX = 5;
     /** Maximum length of a key or value in a mismatch description. The map key is not truncated. */
@@ -39,7 +39,7 @@ final class ReadBack {
 
     private boolean tooMany;
 
-    private ReadBack(Table table, int pass, int passes, int differentMax) {
+    private ReadBackVerifier(Table table, int pass, int passes, int differentMax) {
         this.table = table;
         this.pass = pass;
         this.passes = passes;
@@ -47,15 +47,15 @@ final class ReadBack {
     }
 
     /** Returns the passes needed for an input with {@code duplicates} rows whose key is repeated. */
-    static List<ReadBack> passes(Table table, long duplicates) {
+    static List<ReadBackVerifier> passes(Table table, long duplicates) {
         return passes(table, duplicates, DIFFERENT_MAX);
     }
 
     /** @param differentMax maximum mismatches remembered per pass */
-    static List<ReadBack> passes(Table table, long duplicates, int differentMax) {
+    static List<ReadBackVerifier> passes(Table table, long duplicates, int differentMax) {
         int passes = Math.toIntExact(1 + duplicates / Math.max(1, differentMax / 2));
         return IntStream.range(0, passes)
-                .mapToObj(pass -> new ReadBack(table, pass, passes, differentMax))
+                .mapToObj(pass -> new ReadBackVerifier(table, pass, passes, differentMax))
                 .toList();
     }
 

@@ -12,14 +12,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Checks that loading only the named subcommand makes no difference that a user can see. */
-class NamedCommandTest {
+class LazyCommandLineTest {
     @Test
     void allCommandsHaveTheSameHelp() {
         List<String> lines = new ArrayList<>();
         addHelp(new CommandLine(Sluice.class), "", lines);
 
         assertThat(lines).contains("--help", "shell --help", "fileset --help", "fileset build --help");
-        assertThat(lines).allSatisfy(NamedCommandTest::bothSayTheSame);
+        assertThat(lines).allSatisfy(LazyCommandLineTest::bothSayTheSame);
     }
 
     @ParameterizedTest
@@ -56,7 +56,7 @@ class NamedCommandTest {
 
     private static void bothSayTheSame(String line) {
         String[] words = line.isEmpty() ? new String[0] : line.split(" ");
-        assertThat(answer(NamedCommand.of(Sluice.class, words), words))
+        assertThat(answer(LazyCommandLine.of(Sluice.class, words), words))
                 .as(line)
                 .isEqualTo(answer(new CommandLine(Sluice.class), words));
     }
