@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
-            SmallLoad.class,
+            SmallLoadBenchmark.class,
             DataBenchmark.class,
             LoadBenchmark.class,
             VisibleBenchmark.class,

@@ -63,10 +63,10 @@ public final class BuildBenchmark implements Callable<Integer> {
             names = "--sides",
             split = ",",
             defaultValue = "plain,fileset,spark",
-            converter = Side.Converter.class,
+            converter = BuildVariant.Converter.class,
             paramLabel = "SIDE",
             description = "Which sides take part.")
-    private List<Side> sides;
+    private List<BuildVariant> sides;
 
     @Option(
             names = "--directory",
@@ -88,7 +88,7 @@ public final class BuildBenchmark implements Callable<Integer> {
     public Integer call() throws IOException {
         requireSensible();
         SparkProcess spark = new SparkProcess(Path.of(System.getProperty("sluice.home", ".")));
-        List<String> missing = sides.contains(Side.SPARK) ? spark.missing() : List.of();
+        List<String> missing = sides.contains(BuildVariant.SPARK) ? spark.missing() : List.of();
         if (!missing.isEmpty()) {
             missing.forEach(line -> say("%s", line));
             return 1;
@@ -98,7 +98,7 @@ public final class BuildBenchmark implements Callable<Integer> {
         Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
         try (StopOnExit ignored = new StopOnExit(stop)) {
             try {
-                return measure(directory, new SideRunner(directory, filesetHeap, spark, partitions, stop));
+                return measure(directory, new BuildVariantRunner(directory, filesetHeap, spark, partitions, stop));
             } finally {
                 new LocalFileSystem().deleteTree(directory);
             }
@@ -108,23 +108,23 @@ public final class BuildBenchmark implements Callable<Integer> {
         }
     }
 
-    private int measure(Path directory, SideRunner runner) throws IOException, StoppedException {
-        Map<Side, SideResult> results = new LinkedHashMap<>();
-        List.of(Side.values()).stream()
+    private int measure(Path directory, BuildVariantRunner runner) throws IOException, StoppedException {
+        Map<BuildVariant, BuildVariantResult> results = new LinkedHashMap<>();
+        List.of(BuildVariant.values()).stream()
                 .filter(sides::contains)
-                .forEach(side -> results.put(side, new SideResult(side)));
+                .forEach(side -> results.put(side, new BuildVariantResult(side)));
         CsvInput input = write(directory, rows);
         for (int round = 1; round <= rounds; round++) {
-            for (SideResult result : results.values()) {
+            for (BuildVariantResult result : results.values()) {
                 say("round %d of %d: %s", round, rounds, result.side().title());
                 result.add(run(runner, result.side(), input));
             }
         }
         Files.delete(input.file());
-        if (sides.contains(Side.FILESET) || sides.contains(Side.SPARK)) {
+        if (sides.contains(BuildVariant.FILESET) || sides.contains(BuildVariant.SPARK)) {
             CsvInput larger = write(directory, rows * LARGER_TIMES);
-            for (SideResult result : results.values()) {
-                if (result.side() != Side.PLAIN) {
+            for (BuildVariantResult result : results.values()) {
+                if (result.side() != BuildVariant.PLAIN) {
                     say("%d × the rows: %s", LARGER_TIMES, result.side().title());
                     result.setLarger(run(runner, result.side(), larger));
                 }
@@ -138,15 +138,16 @@ public final class BuildBenchmark implements Callable<Integer> {
         return CsvInput.write(directory.resolve(count + ".csv"), count, valueBytes, stop);
     }
 
-    private SideRun run(SideRunner runner, Side side, CsvInput input) throws IOException, StoppedException {
-        SideRun run = runner.run(side, input);
+    private BuildVariantRun run(BuildVariantRunner runner, BuildVariant side, CsvInput input)
+            throws IOException, StoppedException {
+        BuildVariantRun run = runner.run(side, input);
         if (!run.hasAllRows()) {
             say("WRONG: %s wrote %,d rows of %,d", side.title(), run.rows(), input.rows());
         }
         return run;
     }
 
-    private int report(CsvInput input, List<SideResult> results) throws IOException {
+    private int report(CsvInput input, List<BuildVariantResult> results) throws IOException {
         List<Target> targets = BuildReport.targets(results, LARGER_TIMES);
         PrintWriter out = spec.commandLine().getOut();
         out.printf(
@@ -167,10 +168,10 @@ public final class BuildBenchmark implements Callable<Integer> {
         write(input, results, targets);
         out.println("figures as JSON: " + json);
         out.flush();
-        return results.stream().allMatch(SideResult::hasAllRows) ? 0 : 1;
+        return results.stream().allMatch(BuildVariantResult::hasAllRows) ? 0 : 1;
     }
 
-    private void write(CsvInput input, List<SideResult> results, List<Target> targets) throws IOException {
+    private void write(CsvInput input, List<BuildVariantResult> results, List<Target> targets) throws IOException {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("rows", input.rows());
         all.put("value_bytes", valueBytes);
@@ -178,7 +179,7 @@ public final class BuildBenchmark implements Callable<Integer> {
         all.put("partitions", partitions);
         all.put("rounds", rounds);
         all.put("processors", Runtime.getRuntime().availableProcessors());
-        all.put("sides", results.stream().map(SideResult::json).toList());
+        all.put("sides", results.stream().map(BuildVariantResult::json).toList());
         all.put("targets", Target.json(targets));
         Path directory = json.toAbsolutePath().getParent();
         if (directory != null) {
@@ -190,7 +191,7 @@ public final class BuildBenchmark implements Callable<Integer> {
     /** Returns the JVM options that the launcher uses for {@code fileset}, which it passes in an environment variable. */
     private List<String> filesetHeap() {
         String options = System.getenv(HEAP_VARIABLE);
-        if (options == null && sides.contains(Side.FILESET)) {
+        if (options == null && sides.contains(BuildVariant.FILESET)) {
             throw wrongUse(
                     HEAP_VARIABLE + " is not set: run this with bin/sluice, which says how Java is started there");
         }

@@ -17,7 +17,7 @@ final class BuildReport {
     private BuildReport() {}
 
     /** Returns the table of throughput and resource use. */
-    static TextTable builds(List<SideResult> results) {
+    static TextTable builds(List<BuildVariantResult> results) {
         TextTable table = TextTable.columns(
                 "builds",
                 "side",
@@ -29,9 +29,10 @@ final class BuildReport {
                 "CPU s",
                 "peak MiB",
                 "others' CPUs");
-        Optional<SideResult> plain =
-                results.stream().filter(each -> each.side() == Side.PLAIN).findFirst();
-        for (SideResult result : results) {
+        Optional<BuildVariantResult> plain = results.stream()
+                .filter(each -> each.side() == BuildVariant.PLAIN)
+                .findFirst();
+        for (BuildVariantResult result : results) {
             String title = result.side().title() + (result.hasJob() ? ", whole process" : "");
             add(
                     table,
@@ -58,10 +59,10 @@ final class BuildReport {
     private static void add(
             TextTable table,
             String title,
-            SideResult result,
-            Optional<SideResult> plain,
-            ToDoubleFunction<SideRun> seconds,
-            ToDoubleFunction<SideRun> cpuSeconds,
+            BuildVariantResult result,
+            Optional<BuildVariantResult> plain,
+            ToDoubleFunction<BuildVariantRun> seconds,
+            ToDoubleFunction<BuildVariantRun> cpuSeconds,
             Object peak) {
         table.add(
                 title,
@@ -78,16 +79,16 @@ final class BuildReport {
     }
 
     /** Returns the table of peak memory by input size. */
-    static TextTable memory(List<SideResult> results, int times) {
+    static TextTable memory(List<BuildVariantResult> results, int times) {
         TextTable table = TextTable.columns(
                 "memory", "side", "peak MiB", "with " + times + " × the rows", "ratio", "seconds", "rows/s", "CPU s");
-        for (SideResult result : results) {
-            SideRun larger = result.larger();
+        for (BuildVariantResult result : results) {
+            BuildVariantRun larger = result.larger();
             if (larger != null) {
                 table.add(
                         result.side().title(),
                         result.peakMib(),
-                        text("%,.0f", SideResult.mib(larger.process().residentBytesMax())),
+                        text("%,.0f", BuildVariantResult.mib(larger.process().residentBytesMax())),
                         text("%.2f", result.peakRatio()),
                         text("%.2f", larger.process().seconds()),
                         text("%,.0f", larger.rowsPerSecond(larger.process().seconds())),
@@ -98,10 +99,10 @@ final class BuildReport {
     }
 
     /** Evaluates the target that peak memory does not grow with the input. */
-    static List<Target> targets(List<SideResult> results, int times) {
+    static List<Target> targets(List<BuildVariantResult> results, int times) {
         List<Target> targets = new ArrayList<>();
-        for (SideResult result : results) {
-            if (result.side() == Side.FILESET && result.larger() != null) {
+        for (BuildVariantResult result : results) {
+            if (result.side() == BuildVariant.FILESET && result.larger() != null) {
                 double found = result.peakRatio();
                 targets.add(new Target(
                         text(
@@ -115,16 +116,16 @@ final class BuildReport {
     }
 
     /** Describes each variant's output size. The baseline writes uncompressed files that are not SST files. */
-    static String written(List<SideResult> results) {
+    static String written(List<BuildVariantResult> results) {
         List<String> parts = new ArrayList<>();
-        for (SideResult result : results) {
-            Summary bytes = result.summary(run -> SideResult.mib(run.writtenBytes()));
+        for (BuildVariantResult result : results) {
+            Summary bytes = result.summary(run -> BuildVariantResult.mib(run.writtenBytes()));
             parts.add(text("%s %,.1f MiB", result.side().title(), bytes.median()));
         }
         return "written: " + String.join(", ", parts);
     }
 
-    private static SideRun.Job job(SideRun run) {
+    private static BuildVariantRun.Job job(BuildVariantRun run) {
         return Objects.requireNonNull(run.job());
     }
 

@@ -93,7 +93,7 @@ public final class ControlPlaneBenchmark implements Callable<Integer> {
         return 0;
     }
 
-    private record Measured(ImaginaryCluster.Work work, long heapBytes, ImaginaryCluster.Work quiet) {
+    private record Measured(StubbedCluster.Work work, long heapBytes, StubbedCluster.Work quiet) {
         double seconds() {
             return work.busyNanos() / 1e9;
         }
@@ -108,10 +108,10 @@ public final class ControlPlaneBenchmark implements Callable<Integer> {
     }
 
     private Measured measure(int count) throws IOException {
-        ImaginaryCluster cluster = new ImaginaryCluster(nodes, count, files);
-        ImaginaryCluster.Work atRest = cluster.work();
+        StubbedCluster cluster = new StubbedCluster(nodes, count, files);
+        StubbedCluster.Work atRest = cluster.work();
         cluster.idle(QUIET_MS);
-        ImaginaryCluster.Work before = cluster.work();
+        StubbedCluster.Work before = cluster.work();
         long heapBefore = heapBytes();
         long[] heap = new long[1];
         cluster.load(() -> heap[0] = heapBytes() - heapBefore);
@@ -119,7 +119,7 @@ public final class ControlPlaneBenchmark implements Callable<Integer> {
     }
 
     private static void print(PrintWriter out, int count, Measured measured) {
-        ImaginaryCluster.Work work = measured.work();
+        StubbedCluster.Work work = measured.work();
         out.printf(
                 Locale.ROOT,
                 "%,10d %9.2f %10.0f %10.2f %,11d %,11d %,10d %11.1f %11.1f %10.1f %10.1f%n",

@@ -26,7 +26,7 @@ final class BareConnection {
      *
      * @param bytes the length including the header
      */
-    record Request(int bytes, int replyBytes, Contestant.Done done) {}
+    record Request(int bytes, int replyBytes, BenchmarkBackend.Done done) {}
 
     private BareConnection(SocketChannel channel, SelectionKey key) {
         this.channel = channel;

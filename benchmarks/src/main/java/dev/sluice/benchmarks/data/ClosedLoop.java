@@ -22,11 +22,11 @@ final class ClosedLoop {
      */
     record Result(double perSecond, double cpuMicros, long failed) {}
 
-    Result run(Supplier<Operations> operations, int inFlight, long nanos) throws InterruptedException {
+    Result run(Supplier<OperationGenerator> operations, int inFlight, long nanos) throws InterruptedException {
         long cpu = CpuTime.nanos();
         long start = System.nanoTime();
         if (inFlight == 1) {
-            Operations own = operations.get();
+            OperationGenerator own = operations.get();
             while (System.nanoTime() - start < nanos) {
                 own.begin(this::count);
             }
@@ -52,11 +52,11 @@ final class ClosedLoop {
     }
 
     /** A sequence of operations that occupies one in-flight slot. */
-    private final class Chain implements Contestant.Done {
-        private final Operations operations;
+    private final class Chain implements BenchmarkBackend.Done {
+        private final OperationGenerator operations;
         private final CountDownLatch chains;
 
-        Chain(Operations operations, CountDownLatch chains) {
+        Chain(OperationGenerator operations, CountDownLatch chains) {
             this.operations = operations;
             this.chains = chains;
         }

@@ -233,10 +233,9 @@ public final class DataBenchmark implements Callable<Integer> {
         DataSet data = new DataSet(rows, bytes, seed);
         say("loading %,d rows of %,d bytes", rows, bytes);
         FileSetLocation fileSet = load(client.admin(), app, data);
-        try (EngineContestant engine =
-                        EngineContestant.open(directory.resolve("engine-" + bytes), fileSet, partitions);
-                SocketsContestant sockets = SocketsContestant.open(servers, bytes, inFlight)) {
-            Sides sides = new Sides(engine, sockets, new ClientContestant(client.table(app), inFlight), data);
+        try (EngineBackend engine = EngineBackend.open(directory.resolve("engine-" + bytes), fileSet, partitions);
+                RawSocketBackend sockets = RawSocketBackend.open(servers, bytes, inFlight)) {
+            Sides sides = new Sides(engine, sockets, new ClientBackend(client.table(app), inFlight), data);
             for (Workload workload : workloads) {
                 for (KeyDistribution distribution : keys) {
                     Case next = new Case(workload, distribution, bytes);
@@ -271,8 +270,8 @@ public final class DataBenchmark implements Callable<Integer> {
     }
 
     /** The backends and their row counts, which start out equal and grow independently. */
-    private record Sides(Map<Case.Side, Contestant> contestants, Map<Case.Side, AtomicLong> rows, DataSet data) {
-        Sides(EngineContestant engine, SocketsContestant sockets, ClientContestant client, DataSet data) {
+    private record Sides(Map<Case.Side, BenchmarkBackend> contestants, Map<Case.Side, AtomicLong> rows, DataSet data) {
+        Sides(EngineBackend engine, RawSocketBackend sockets, ClientBackend client, DataSet data) {
             this(
                     Map.of(Case.Side.ENGINE, engine, Case.Side.SOCKETS, sockets, Case.Side.CLIENT, client),
                     Arrays.stream(Case.Side.values())
@@ -280,7 +279,7 @@ public final class DataBenchmark implements Callable<Integer> {
                     data);
         }
 
-        Contestant of(Case.Side side) {
+        BenchmarkBackend of(Case.Side side) {
             return Objects.requireNonNull(contestants.get(side));
         }
 
@@ -323,7 +322,7 @@ public final class DataBenchmark implements Callable<Integer> {
     private ClosedLoop.Result peak(
             Case next, Sides sides, Case.Side side, KeyDistribution.Chooser chooser, SplittableRandom random)
             throws InterruptedException {
-        Supplier<Operations> operations = () -> operations(next, sides, side, chooser, random.split());
+        Supplier<OperationGenerator> operations = () -> operations(next, sides, side, chooser, random.split());
         return new ClosedLoop().run(operations, sides.of(side).inFlightMax(), (long) (seconds * NANOS_PER_SECOND));
     }
 
@@ -337,7 +336,7 @@ public final class DataBenchmark implements Callable<Integer> {
             KeyDistribution.Chooser chooser,
             SplittableRandom random,
             double perSecond) {
-        Operations operations = operations(next, sides, side, chooser, random.split());
+        OperationGenerator operations = operations(next, sides, side, chooser, random.split());
         long start = System.nanoTime() + (long) (settleSeconds * NANOS_PER_SECOND);
         long end = start + (long) (seconds * NANOS_PER_SECOND);
         Latencies latencies = new Latencies(start);
@@ -351,9 +350,10 @@ public final class DataBenchmark implements Callable<Integer> {
         return new Paced(result.perSecond(), latencies.nanos(), latencies.failed() + result.unended());
     }
 
-    private Operations operations(
+    private OperationGenerator operations(
             Case next, Sides sides, Case.Side side, KeyDistribution.Chooser chooser, SplittableRandom random) {
-        return new Operations(next.workload(), chooser, sides.data(), sides.of(side), random, sides.rowsOf(side));
+        return new OperationGenerator(
+                next.workload(), chooser, sides.data(), sides.of(side), random, sides.rowsOf(side));
     }
 
     private void print(PrintWriter out, List<Case> cases, Targets targets) {

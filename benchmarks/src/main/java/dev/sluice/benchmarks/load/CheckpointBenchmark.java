@@ -124,8 +124,8 @@ public final class CheckpointBenchmark implements Callable<Integer> {
                 double load = load(cluster, set);
                 double save = save(cluster, backups);
                 double restore = restore(cluster, backups);
-                double rewrite =
-                        new PlainRewrite(set.sst(), SstOptions.DEFAULTS, stop).run(directory.resolve("rewritten"));
+                double rewrite = new SstRewriteBaseline(set.sst(), SstOptions.DEFAULTS, stop)
+                        .run(directory.resolve("rewritten"));
                 if (round > 0) { // round 0 is the JIT warm-up
                     say(
                             "round %d of %d: load %.2f s, checkpoint %.2f s, restore %.2f s, plain program %.2f s",
@@ -188,9 +188,9 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         List<Double> ratios = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             try (SluiceClient client = cluster.clientThatTriesOnce();
-                    Foreground foreground = new Foreground(
+                    ForegroundTraffic foreground = new ForegroundTraffic(
                             client.table(APP),
-                            new Foreground.Rates(1_000, 1),
+                            new ForegroundTraffic.Rates(1_000, 1),
                             valueBytes,
                             round,
                             List.of(set.rows()))) {

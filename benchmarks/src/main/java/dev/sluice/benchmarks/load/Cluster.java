@@ -111,7 +111,7 @@ final class Cluster implements AutoCloseable {
             try {
                 String metrics =
                         http.send(request, HttpResponse.BodyHandlers.ofString()).body();
-                bytes += Meters.value(metrics, BYTES_FROM_STORE);
+                bytes += PrometheusTextParser.value(metrics, BYTES_FROM_STORE);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted while " + server + " was asked for its metrics", e);

@@ -175,7 +175,7 @@ public final class LoadBenchmark implements Callable<Integer> {
                 directory,
                 partitions,
                 overrides,
-                new Foreground.Rates(readsPerSecond, writesPerSecond),
+                new ForegroundTraffic.Rates(readsPerSecond, writesPerSecond),
                 millis(quietSeconds),
                 millis(afterSeconds),
                 seed);
@@ -233,7 +233,8 @@ public final class LoadBenchmark implements Callable<Integer> {
     private double copy(Path directory, BuiltSet set) throws IOException, StoppedException {
         long bytes = set.bytes() * Cluster.REPLICAS;
         try (TaskProgress line = Progress.of("Copying with fsync", bytes, "bytes")) {
-            return new CopyLimit(set.sst(), Cluster.REPLICAS, stop).run(directory.resolve("copies"), line::add) / 1e9;
+            return new FileCopyBaseline(set.sst(), Cluster.REPLICAS, stop).run(directory.resolve("copies"), line::add)
+                    / 1e9;
         }
     }
 

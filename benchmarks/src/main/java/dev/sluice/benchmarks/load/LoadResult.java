@@ -44,7 +44,7 @@ final class LoadResult {
             long heapBytesMax,
             long residentBytesMax,
             long wrongRows,
-            @Nullable Rollback rollback,
+            @Nullable RollbackMeasurement rollback,
             @Nullable ForegroundFigures foreground) {
         double copyRatio() {
             return seconds / copySeconds;

@@ -48,7 +48,7 @@ final class LoadRun {
             Path directory,
             int partitions,
             Map<String, String> servers,
-            Foreground.Rates rates,
+            ForegroundTraffic.Rates rates,
             long quietMs,
             long afterMs,
             long seed) {}
@@ -80,7 +80,7 @@ final class LoadRun {
                 return finish(loadCase, cluster, appId, measure(loadCase, cluster, copySeconds), null, null);
             }
             try (SluiceClient client = cluster.clientThatTriesOnce();
-                    Foreground foreground = new Foreground(
+                    ForegroundTraffic foreground = new ForegroundTraffic(
                             client.table(set.app()),
                             settings.rates(),
                             set.rows().valueBytes(),
@@ -154,15 +154,15 @@ final class LoadRun {
             Cluster cluster,
             int appId,
             Measured measured,
-            @Nullable Foreground foreground,
+            @Nullable ForegroundTraffic foreground,
             @Nullable ForegroundFigures figures)
             throws IOException, StoppedException {
         boolean isReplaced = loadCase.mode() == LoadCase.Mode.REPLACE;
         long wrong = wrongRows(
                 cluster, appId, foreground, isReplaced ? measured.load().succeededNanos() : null);
-        Rollback rollback = null;
+        RollbackMeasurement rollback = null;
         if (isReplaced && foreground == null) {
-            rollback = Rollback.run(cluster, set.app(), appId, stop);
+            rollback = RollbackMeasurement.run(cluster, set.app(), appId, stop);
             wrong += wrongRowsOf(older, cluster);
         }
         return new LoadResult.Round(
@@ -180,7 +180,7 @@ final class LoadRun {
                 figures);
     }
 
-    private static ForegroundFigures figures(Foreground foreground, TimedLoad load, long quietFrom) {
+    private static ForegroundFigures figures(ForegroundTraffic foreground, TimedLoad load, long quietFrom) {
         long end = System.nanoTime();
         Failures failures = foreground.failures();
         return new ForegroundFigures(
@@ -205,15 +205,16 @@ final class LoadRun {
     }
 
     /** Compares all replicas by digest, then reads back a sample of the set's rows and all foreground rows. */
-    private long wrongRows(Cluster cluster, int appId, @Nullable Foreground foreground, @Nullable Long replacedNanos) {
+    private long wrongRows(
+            Cluster cluster, int appId, @Nullable ForegroundTraffic foreground, @Nullable Long replacedNanos) {
         long wrong = 0;
         ReplicaDigests digests =
                 ReplicaDigests.of(cluster.admin(), cluster.replicaServers(), appId, settings.partitions());
         List<String> faults = digests.faults(Cluster.REPLICAS);
         faults.forEach(say);
         wrong += faults.size();
-        Foreground.OwnRows own = foreground == null
-                ? Foreground.OwnRows.NONE
+        ForegroundTraffic.OwnRows own = foreground == null
+                ? ForegroundTraffic.OwnRows.NONE
                 : foreground.readOwnRows(cluster.table(set.app()), replacedNanos);
         long expected = set.rows().rows() + own.visible();
         if (digests.rows() != expected) {

@@ -55,7 +55,7 @@ final class LoadTargets {
                 faster >= CLIENT_RATIO_MIN));
     }
 
-    private static void addRollback(List<Target> targets, LoadCase loadCase, Rollback rollback) {
+    private static void addRollback(List<Target> targets, LoadCase loadCase, RollbackMeasurement rollback) {
         targets.add(new Target(
                 text("%s: rollback within 1 s: %.3f s", loadCase.title(), rollback.seconds()),
                 rollback.seconds(),

@@ -131,7 +131,7 @@ public final class MonthBenchmark implements Callable<Integer> {
                 daySeconds,
                 LoadRows.ofSize(size.bytes(), valueBytes, 0),
                 partitions,
-                new Foreground.Rates(readsPerSecond, writesPerSecond),
+                new ForegroundTraffic.Rates(readsPerSecond, writesPerSecond),
                 overrides);
     }
 

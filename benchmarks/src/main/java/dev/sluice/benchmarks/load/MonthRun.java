@@ -52,7 +52,7 @@ final class MonthRun {
             int daySeconds,
             LoadRows rows,
             int partitions,
-            Foreground.Rates rates,
+            ForegroundTraffic.Rates rates,
             Map<String, String> overrides) {}
 
     /** The state of one app during one simulated day. */
@@ -60,10 +60,10 @@ final class MonthRun {
         final LoadMode mode;
         final int appId;
         final BuiltSet set;
-        final Foreground clients;
+        final ForegroundTraffic clients;
         double loadSeconds;
 
-        AppDay(LoadMode mode, int appId, BuiltSet set, Foreground clients) {
+        AppDay(LoadMode mode, int appId, BuiltSet set, ForegroundTraffic clients) {
             this.mode = mode;
             this.appId = appId;
             this.set = set;
@@ -133,7 +133,7 @@ final class MonthRun {
         try (PeakSampler sampler = new PeakSampler(cluster, appIds.values())) {
             for (Map.Entry<LoadMode, Integer> app : appIds.entrySet()) {
                 LoadMode mode = app.getKey();
-                Foreground clients = new Foreground(
+                ForegroundTraffic clients = new ForegroundTraffic(
                         client.table(appName(mode)), plan.rates, WRITTEN_VALUE_BYTES, number, readable(mode, number));
                 apps.add(new AppDay(mode, app.getValue(), build(mode, number), clients));
             }

@@ -107,8 +107,8 @@ public final class ScrubBenchmark implements Callable<Integer> {
                     APP, set.cluster(), OneboxLayout.PROVIDER, set.root().toString());
             TimedLoad.run("Loading", cluster.admin(), source, set.bytes() * Cluster.REPLICAS, stop, () -> {});
             try (SluiceClient client = cluster.clientThatTriesOnce();
-                    Foreground foreground = new Foreground(
-                            client.table(APP), new Foreground.Rates(1_000, 1), VALUE_BYTES, 1, List.of(rows))) {
+                    ForegroundTraffic foreground = new ForegroundTraffic(
+                            client.table(APP), new ForegroundTraffic.Rates(1_000, 1), VALUE_BYTES, 1, List.of(rows))) {
                 foreground.start();
                 round("warm-up", cluster, appId, foreground);
                 List<Double> ratios = new ArrayList<>();
@@ -124,7 +124,7 @@ public final class ScrubBenchmark implements Callable<Integer> {
         }
     }
 
-    private double round(String name, Cluster cluster, int appId, Foreground foreground)
+    private double round(String name, Cluster cluster, int appId, ForegroundTraffic foreground)
             throws IOException, StoppedException {
         long quietFrom = System.nanoTime();
         stop.sleep(QUIET_MS);

@@ -1,6 +1,6 @@
 package dev.sluice.benchmarks.load;
 
-import dev.sluice.benchmarks.load.VisibleRun.Round;
+import dev.sluice.benchmarks.load.EndToEndLoadRun.Round;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
@@ -102,8 +102,9 @@ public final class VisibleBenchmark implements Callable<Integer> {
         Logging.toFile(directory.resolve("benchmark.log"));
         Path launcher =
                 Path.of(System.getProperty("sluice.home", "."), "bin", "sluice").toAbsolutePath();
-        Peer peer = peerDirectory == null ? null : new Peer(peerDirectory.toAbsolutePath(), directory, stop);
-        VisibleRun run = new VisibleRun(directory, launcher, partitions, stop);
+        ExternalStoreRunner peer =
+                peerDirectory == null ? null : new ExternalStoreRunner(peerDirectory.toAbsolutePath(), directory, stop);
+        EndToEndLoadRun run = new EndToEndLoadRun(directory, launcher, partitions, stop);
         say("a small round first, which is not timed");
         run.run(TsvInput.write(directory.resolve("small.tsv"), Math.min(WARM_UP_BYTES_MAX, size.bytes()), stop));
         Path file = directory.resolve("rows.tsv");

@@ -196,14 +196,14 @@ public final class MetaBenchmark implements Callable<Integer> {
     private void measureChanges(PrintWriter out, Path directory) throws IOException {
         ExecutorService writer = Executors.newSingleThreadExecutor(new LoadThreads("images-"));
         List<RatisOptions.Member> list = members(3);
-        List<BenchedMember> members = new ArrayList<>();
+        List<MinimalMetaServer> members = new ArrayList<>();
         try {
             for (int i = 0; i < 3; i++) {
-                members.add(new BenchedMember(directory.resolve("m" + i), i, list));
+                members.add(new MinimalMetaServer(directory.resolve("m" + i), i, list));
             }
-            BenchedMember leader = awaitLeader(members);
+            MinimalMetaServer leader = awaitLeader(members);
             records(groupPartitions).forEach(record -> leader.submit(record).join());
-            BenchedMember follower = members.get(members.indexOf(leader) == 0 ? 1 : 0);
+            MinimalMetaServer follower = members.get(members.indexOf(leader) == 0 ? 1 : 0);
             changes(leader, 5);
             List<Double> alone = new ArrayList<>();
             List<Double> during = new ArrayList<>();
@@ -226,11 +226,11 @@ public final class MetaBenchmark implements Callable<Integer> {
                     ratio <= SLOWER_MAX));
         } finally {
             writer.shutdown();
-            members.forEach(BenchedMember::close);
+            members.forEach(MinimalMetaServer::close);
         }
     }
 
-    private static void writeUntil(BenchedMember member, AtomicBoolean ends) {
+    private static void writeUntil(MinimalMetaServer member, AtomicBoolean ends) {
         try {
             while (!ends.get()) {
                 member.writeImage();
@@ -241,7 +241,7 @@ public final class MetaBenchmark implements Callable<Integer> {
     }
 
     /** Submits changes at a fixed rate and returns their p99 latency in ms, measured from the scheduled time. */
-    private static double changes(BenchedMember leader, int seconds) {
+    private static double changes(MinimalMetaServer leader, int seconds) {
         ConcurrentHistogram nanos = new ConcurrentHistogram(3);
         List<CompletableFuture<?>> all = new ArrayList<>();
         long startedNanos = System.nanoTime();
@@ -261,9 +261,9 @@ public final class MetaBenchmark implements Callable<Integer> {
         return new AppEnvsChanged(1, new TreeMap<>(Map.of(name, value)), List.of());
     }
 
-    private static BenchedMember awaitLeader(List<BenchedMember> members) {
+    private static MinimalMetaServer awaitLeader(List<MinimalMetaServer> members) {
         while (true) {
-            for (BenchedMember member : members) {
+            for (MinimalMetaServer member : members) {
                 if (member.leads()) {
                     return member;
                 }
@@ -304,7 +304,7 @@ public final class MetaBenchmark implements Callable<Integer> {
 
     /** Ages a cluster by changing an env until the journal has seen {@code megabytes}, then resets the env to a fixed value. */
     private static void live(Path directory, List<RatisOptions.Member> members, int megabytes) throws IOException {
-        try (BenchedMember member = new BenchedMember(directory, 0, members)) {
+        try (MinimalMetaServer member = new MinimalMetaServer(directory, 0, members)) {
             awaitLeader(List.of(member));
             records(5_000).forEach(record -> member.submit(record).join());
             for (int i = 1; i <= megabytes; i++) {
@@ -323,7 +323,7 @@ public final class MetaBenchmark implements Callable<Integer> {
 
     private static double restart(Path directory, List<RatisOptions.Member> members) {
         long startedNanos = System.nanoTime();
-        try (BenchedMember member = new BenchedMember(directory, 0, members)) {
+        try (MinimalMetaServer member = new MinimalMetaServer(directory, 0, members)) {
             awaitLeader(List.of(member));
             return (System.nanoTime() - startedNanos) / 1e6;
         }

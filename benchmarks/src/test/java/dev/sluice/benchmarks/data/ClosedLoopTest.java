@@ -13,13 +13,13 @@ final class ClosedLoopTest {
 
     @Test
     void itEndsThoughEveryOperationFailsAtOnce() throws IOException, InterruptedException {
-        SocketsContestant closed = SocketsContestant.open(1, 100, IN_FLIGHT);
+        RawSocketBackend closed = RawSocketBackend.open(1, 100, IN_FLIGHT);
         closed.close();
         DataSet data = new DataSet(1_000, 100, 1);
 
         ClosedLoop.Result result = new ClosedLoop()
                 .run(
-                        () -> new Operations(
+                        () -> new OperationGenerator(
                                 Workload.C,
                                 KeyDistribution.UNIFORM.chooser(data.rows()),
                                 data,

@@ -20,7 +20,7 @@ class MonthTest {
     @Test
     void twoSmallDaysLoadEveryModeAndMeasureEveryResource(@TempDir Path directory) throws Exception {
         LoadRows rows = new LoadRows(200, 1_000, 0);
-        MonthRun.Plan plan = new MonthRun.Plan(2, 0, rows, 1, new Foreground.Rates(100, 20), Map.of());
+        MonthRun.Plan plan = new MonthRun.Plan(2, 0, rows, 1, new ForegroundTraffic.Rates(100, 20), Map.of());
         List<MonthDay> days = new ArrayList<>();
 
         MonthReport report = new MonthRun(plan, directory, new StopSignal()).run(days::add);

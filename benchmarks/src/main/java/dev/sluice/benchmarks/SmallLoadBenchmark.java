@@ -45,7 +45,7 @@ import picocli.CommandLine.Spec;
         name = "small-load",
         description = "Times small loads, start to SUCCEED, beside writing the same rows through the client.",
         mixinStandardHelpOptions = true)
-final class SmallLoad implements Callable<Integer> {
+final class SmallLoadBenchmark implements Callable<Integer> {
     private static final int REPLICAS = 3;
     private static final int TIMEOUT_MS = 60_000;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param rows the number of rows written
  * @param writtenBytes the total size of the data files
  */
-record SideRun(
+record BuildVariantRun(
         CsvInput input, MeasuredProcess process, @Nullable Job job, long rows, long writtenBytes) {
     private static final double BYTES_PER_MB = 1e6;
 

@@ -10,36 +10,36 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The results of one build variant: all rounds, and the run with the larger input. */
-final class SideResult {
+final class BuildVariantResult {
     private static final double BYTES_PER_MIB = 1 << 20;
 
-    private final Side side;
-    private final List<SideRun> rounds = new ArrayList<>();
-    private @Nullable SideRun larger;
+    private final BuildVariant side;
+    private final List<BuildVariantRun> rounds = new ArrayList<>();
+    private @Nullable BuildVariantRun larger;
 
-    SideResult(Side side) {
+    BuildVariantResult(BuildVariant side) {
         this.side = side;
     }
 
-    void add(SideRun run) {
+    void add(BuildVariantRun run) {
         rounds.add(run);
     }
 
-    void setLarger(SideRun run) {
+    void setLarger(BuildVariantRun run) {
         larger = run;
     }
 
-    Side side() {
+    BuildVariant side() {
         return side;
     }
 
-    List<SideRun> rounds() {
+    List<BuildVariantRun> rounds() {
         return List.copyOf(rounds);
     }
 
     /** The run with the larger input; null if there was none. */
     @Nullable
-    SideRun larger() {
+    BuildVariantRun larger() {
         return larger;
     }
 
@@ -47,12 +47,12 @@ final class SideResult {
         return rounds.stream().allMatch(run -> run.job() != null);
     }
 
-    Summary summary(ToDoubleFunction<SideRun> figure) {
+    Summary summary(ToDoubleFunction<BuildVariantRun> figure) {
         return Summary.of(rounds.stream().map(figure::applyAsDouble).toList());
     }
 
     /** Summarizes the per-round ratio of this variant's time to the other variant's process time. */
-    Summary ratio(SideResult other, ToDoubleFunction<SideRun> seconds) {
+    Summary ratio(BuildVariantResult other, ToDoubleFunction<BuildVariantRun> seconds) {
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < rounds.size(); i++) {
             ratios.add(seconds.applyAsDouble(rounds.get(i))
@@ -72,7 +72,7 @@ final class SideResult {
     }
 
     boolean hasAllRows() {
-        return rounds.stream().allMatch(SideRun::hasAllRows) && (larger == null || larger.hasAllRows());
+        return rounds.stream().allMatch(BuildVariantRun::hasAllRows) && (larger == null || larger.hasAllRows());
     }
 
     static double mib(long bytes) {
@@ -85,7 +85,7 @@ final class SideResult {
         json.put("seconds", summary(run -> run.process().seconds()).json());
         json.put("cpu_seconds", summary(run -> run.process().cpuSeconds()).json());
         json.put("peak_mib", peakMib().json());
-        json.put("rounds", rounds.stream().map(SideRun::json).toList());
+        json.put("rounds", rounds.stream().map(BuildVariantRun::json).toList());
         if (larger != null) {
             json.put("larger", larger.json());
             json.put("peak_ratio", peakRatio());

@@ -22,7 +22,7 @@ import java.util.function.LongConsumer;
  * A lower bound for load time: copies the files once per replica, concurrently, with an fsync per file. Data goes through a buffer so that
  * the file system cannot use reflinks.
  */
-final class CopyLimit {
+final class FileCopyBaseline {
     private static final int BUFFER_BYTES = 1 << 20;
     private static final long END_SECONDS_MAX = 30;
 
@@ -30,7 +30,7 @@ final class CopyLimit {
     private final int copies;
     private final StopSignal stop;
 
-    CopyLimit(List<Path> files, int copies, StopSignal stop) {
+    FileCopyBaseline(List<Path> files, int copies, StopSignal stop) {
         this.files = files;
         this.copies = copies;
         this.stop = stop;

@@ -6,11 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Runs operations through the client against a cluster, with many requests in flight per connection. */
-final class ClientContestant implements Contestant {
+final class ClientBackend implements BenchmarkBackend {
     private final Table table;
     private final int inFlightMax;
 
-    ClientContestant(Table table, int inFlightMax) {
+    ClientBackend(Table table, int inFlightMax) {
         this.table = table;
         this.inFlightMax = inFlightMax;
     }

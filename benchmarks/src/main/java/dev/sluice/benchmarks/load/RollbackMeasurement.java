@@ -20,14 +20,15 @@ import java.util.regex.Pattern;
  * @param bytesWithBoth disk usage of all servers with both generations
  * @param bytesAfter disk usage after the non-current generation was dropped
  */
-record Rollback(double seconds, long bytesWithBoth, long bytesAfter) {
+record RollbackMeasurement(double seconds, long bytesWithBoth, long bytesAfter) {
     private static final String GENERATIONS = "replica.generations";
     private static final Pattern GENERATION = Pattern.compile("\\{\"id\":(\\d+),\"current\":(true|false)");
     private static final long POLL_MS = 2;
     private static final long SPACE_POLL_MS = 500;
     private static final long DROP_SECONDS_MAX = 60;
 
-    static Rollback run(Cluster cluster, String app, int appId, StopSignal stop) throws IOException, StoppedException {
+    static RollbackMeasurement run(Cluster cluster, String app, int appId, StopSignal stop)
+            throws IOException, StoppedException {
         Set<Long> others = new HashSet<>();
         for (HostPort server : cluster.replicaServers()) {
             others.addAll(othersOn(cluster, server, appId));
@@ -50,7 +51,7 @@ record Rollback(double seconds, long bytesWithBoth, long bytesAfter) {
         cluster.admin().setAppEnvs(app, Map.of("replica.bulk_load_generations_kept", "0"));
         awaitDropped(cluster, app, appId, stop);
         awaitSpace(cluster, withBoth, stop);
-        return new Rollback(seconds, withBoth, cluster.bytesOnDisk());
+        return new RollbackMeasurement(seconds, withBoth, cluster.bytesOnDisk());
     }
 
     private static void awaitDropped(Cluster cluster, String app, int appId, StopSignal stop) throws StoppedException {

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * only replies. Messages are about as large as the client's, with a get's overhead for every request type. No store accessed over sockets
  * can be faster.
  */
-final class SocketsContestant implements Contestant, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SocketsContestant.class);
+final class RawSocketBackend implements BenchmarkBackend, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RawSocketBackend.class);
 
     /** The size of a Pegasus get request for a {@link DataSet} row. */
     private static final int REQUEST_BYTES = 108;
@@ -49,15 +49,15 @@ final class SocketsContestant implements Contestant, AutoCloseable {
         void run() throws IOException;
     }
 
-    private SocketsContestant(Selector selector, int valueBytes, int inFlightMax) {
+    private RawSocketBackend(Selector selector, int valueBytes, int inFlightMax) {
         this.selector = selector;
         this.valueBytes = valueBytes;
         this.inFlightMax = inFlightMax;
     }
 
     /** Starts the servers on the loopback interface and connects to them. */
-    static SocketsContestant open(int servers, int valueBytes, int inFlightMax) throws IOException {
-        SocketsContestant contestant = new SocketsContestant(Selector.open(), valueBytes, inFlightMax);
+    static RawSocketBackend open(int servers, int valueBytes, int inFlightMax) throws IOException {
+        RawSocketBackend contestant = new RawSocketBackend(Selector.open(), valueBytes, inFlightMax);
         try (ServerSocketChannel listening = ServerSocketChannel.open()) {
             listening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             for (int i = 0; i < servers; i++) {

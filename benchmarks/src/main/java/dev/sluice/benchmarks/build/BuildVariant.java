@@ -7,14 +7,14 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** The build implementations that are compared. */
-enum Side {
+enum BuildVariant {
     PLAIN("plain cost"),
     FILESET("fileset build"),
     SPARK("Spark sink");
 
     private final String title;
 
-    Side(String title) {
+    BuildVariant(String title) {
         this.title = title;
     }
 
@@ -29,15 +29,15 @@ enum Side {
     }
 
     /** Parses a command-line name. */
-    static final class Converter implements ITypeConverter<Side> {
+    static final class Converter implements ITypeConverter<BuildVariant> {
         @Override
-        public Side convert(String word) {
+        public BuildVariant convert(String word) {
             return Arrays.stream(values())
                     .filter(side -> side.word().equals(word))
                     .findFirst()
                     .orElseThrow(() -> {
                         List<String> words =
-                                Arrays.stream(values()).map(Side::word).toList();
+                                Arrays.stream(values()).map(BuildVariant::word).toList();
                         return new TypeConversionException(
                                 "unknown side " + word + ", expected some of " + String.join(", ", words));
                     });

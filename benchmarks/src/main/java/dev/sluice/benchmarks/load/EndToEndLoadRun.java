@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** One end-to-end round from input file to readable rows: build, load and first reads, plus a file copy baseline. */
-final class VisibleRun {
+final class EndToEndLoadRun {
     private static final String APP = "visible";
     private static final String CLUSTER = "benchmark";
     private static final long DOWNLOAD_POLL_MS = 50;
@@ -54,7 +54,7 @@ final class VisibleRun {
     }
 
     /** @param launcher {@code bin/sluice} */
-    VisibleRun(Path directory, Path launcher, int partitions, StopSignal stop) {
+    EndToEndLoadRun(Path directory, Path launcher, int partitions, StopSignal stop) {
         this.directory = directory;
         this.launcher = launcher;
         this.partitions = partitions;
@@ -101,7 +101,8 @@ final class VisibleRun {
         try (WarmMemory memory = memory(Cluster.REPLICAS * input.bytes())) {
             memory.start();
             long cpu = CpuTime.nanos();
-            long nanos = new CopyLimit(files, Cluster.REPLICAS, stop).run(directory.resolve("copies"), bytes -> {});
+            long nanos =
+                    new FileCopyBaseline(files, Cluster.REPLICAS, stop).run(directory.resolve("copies"), bytes -> {});
             return cost(nanos, CpuTime.nanos() - cpu - memory.cpuNanos());
         }
     }

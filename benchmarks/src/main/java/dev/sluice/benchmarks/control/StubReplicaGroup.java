@@ -16,7 +16,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Simulates the replicas of one partition. They follow directives after fixed delays and report through their primary. */
-final class ImaginaryGroup {
+final class StubReplicaGroup {
     /** The number of progress reports per download. */
     private static final int PROGRESS_REPORTS = 4;
 
@@ -25,7 +25,7 @@ final class ImaginaryGroup {
     private static final long CLEAN_UP_MS = 10;
     private static final long BYTES = 64 << 20;
 
-    private final ImaginaryCluster cluster;
+    private final StubbedCluster cluster;
     private final Map<HostPort, MemberLoadState> members = new LinkedHashMap<>();
     private PartitionDirective told = new PartitionDirective();
     private @Nullable LoadDirective load;
@@ -35,7 +35,7 @@ final class ImaginaryGroup {
     private long published;
     private long changes;
 
-    ImaginaryGroup(ImaginaryCluster cluster) {
+    StubReplicaGroup(StubbedCluster cluster) {
         this.cluster = cluster;
     }
 

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-final class PeerTest {
+final class ExternalStoreRunnerTest {
     @Test
     void ofSeveralWaysToCopyTheFastestCounts() throws Exception {
-        VisibleRun.Round round = Peer.round("""
+        EndToEndLoadRun.Round round = ExternalStoreRunner.round("""
                 {"phases": [
                   {"phase": "build", "wall_s": 2.0, "cpu_s": 3.0},
                   {"phase": "limit-1t", "wall_s": 0.7, "cpu_s": 0.4},
@@ -23,7 +23,7 @@ final class PeerTest {
 
     @Test
     void aReportWithoutAPhaseIsRefused() {
-        assertThatThrownBy(() -> Peer.round("{\"phases\": []}"))
+        assertThatThrownBy(() -> ExternalStoreRunner.round("{\"phases\": []}"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("no phase limit");
     }

@@ -20,7 +20,7 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a build variant in a child process, measures its output, and deletes the output. */
-final class SideRunner {
+final class BuildVariantRunner {
     /** The baseline keeps all data on the heap, so it may use most of the machine's memory. */
     private static final List<String> PLAIN_HEAP = List.of("-XX:+UseParallelGC", "-XX:MaxRAMPercentage=80");
 
@@ -33,7 +33,7 @@ final class SideRunner {
     private final StopSignal stop;
 
     /** @param filesetHeap the JVM options that the launcher uses for {@code fileset} */
-    SideRunner(Path directory, List<String> filesetHeap, SparkProcess spark, int partitions, StopSignal stop) {
+    BuildVariantRunner(Path directory, List<String> filesetHeap, SparkProcess spark, int partitions, StopSignal stop) {
         this.directory = directory;
         this.filesetHeap = List.copyOf(filesetHeap);
         this.spark = spark;
@@ -41,7 +41,7 @@ final class SideRunner {
         this.stop = stop;
     }
 
-    SideRun run(Side side, CsvInput input) throws IOException, StoppedException {
+    BuildVariantRun run(BuildVariant side, CsvInput input) throws IOException, StoppedException {
         Path place = Files.createDirectories(directory.resolve(side.word()));
         try {
             Path root = Files.createDirectories(place.resolve("root"));
@@ -61,7 +61,7 @@ final class SideRunner {
         }
     }
 
-    private List<String> arguments(Side side, CsvInput input, Path root, Path report) throws IOException {
+    private List<String> arguments(BuildVariant side, CsvInput input, Path root, Path report) throws IOException {
         String file = input.file().toString();
         String count = Integer.toString(partitions);
         List<String> arguments = new ArrayList<>();
@@ -92,24 +92,24 @@ final class SideRunner {
         return List.of("-cp", System.getProperty("java.class.path"));
     }
 
-    private static SideRun plain(CsvInput input, MeasuredProcess process, Path root, Properties report)
+    private static BuildVariantRun plain(CsvInput input, MeasuredProcess process, Path root, Properties report)
             throws IOException {
         LocalFileSystem files = new LocalFileSystem();
         long bytes = 0;
         for (String name : files.list(root)) {
             bytes += files.size(root.resolve(name));
         }
-        return new SideRun(input, process, null, ReportFile.number(report, "rows"), bytes);
+        return new BuildVariantRun(input, process, null, ReportFile.number(report, "rows"), bytes);
     }
 
-    private static SideRun.Job job(Properties report) throws IOException {
-        return new SideRun.Job(
+    private static BuildVariantRun.Job job(Properties report) throws IOException {
+        return new BuildVariantRun.Job(
                 ReportFile.number(report, "job_nanos") / 1e9, ReportFile.number(report, "job_cpu_nanos") / 1e9);
     }
 
     /** Takes the row and byte counts from the set's manifests. */
-    private static SideRun built(CsvInput input, MeasuredProcess process, SideRun.@Nullable Job job, Path root)
-            throws IOException {
+    private static BuildVariantRun built(
+            CsvInput input, MeasuredProcess process, BuildVariantRun.@Nullable Job job, Path root) throws IOException {
         long rows = 0;
         long bytes = 0;
         try (LocalBlockStore store = LocalBlockStore.below(root)) {
@@ -123,6 +123,6 @@ final class SideRunner {
         } catch (SourceException e) {
             throw new IOException("the set cannot be read: " + e.getMessage(), e);
         }
-        return new SideRun(input, process, job, rows, bytes);
+        return new BuildVariantRun(input, process, job, rows, bytes);
     }
 }

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A fake block store with one file set. It serves only the metadata that the leader reads, and no SST content. */
-final class ImaginaryStore implements BlockStore {
+final class StubBlockStore implements BlockStore {
     private static final long FILE_BYTES = 64 << 20;
 
     private final FileSetLocation location;
@@ -23,7 +23,7 @@ final class ImaginaryStore implements BlockStore {
     private final byte[] manifest;
 
     /** @param filesPerPartition the number of 64 MiB files that each manifest lists */
-    ImaginaryStore(FileSetLocation location, int appId, int partitions, int filesPerPartition) {
+    StubBlockStore(FileSetLocation location, int appId, int partitions, int filesPerPartition) {
         this.location = location;
         this.info = new BulkLoadInfo(appId, location.app(), partitions).toJson();
         List<SstFile> files = new ArrayList<>();

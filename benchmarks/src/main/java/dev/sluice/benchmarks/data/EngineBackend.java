@@ -22,17 +22,17 @@ import java.util.stream.Stream;
  * Calls the storage engine directly on the calling thread: one RocksDB per partition, with a replica server's options and the same file
  * set. Without log, replication and network, it is an upper bound for a single-threaded server.
  */
-final class EngineContestant implements Contestant, AutoCloseable {
+final class EngineBackend implements BenchmarkBackend, AutoCloseable {
     private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
     private final List<Engine> engines = new ArrayList<>();
     private final long[] decrees;
 
-    private EngineContestant(int partitions) {
+    private EngineBackend(int partitions) {
         decrees = new long[partitions];
     }
 
-    static EngineContestant open(Path directory, FileSetLocation fileSet, int partitions) throws IOException {
-        EngineContestant contestant = new EngineContestant(partitions);
+    static EngineBackend open(Path directory, FileSetLocation fileSet, int partitions) throws IOException {
+        EngineBackend contestant = new EngineBackend(partitions);
         try {
             for (int i = 0; i < partitions; i++) {
                 Path place = directory.resolve(Integer.toString(i));

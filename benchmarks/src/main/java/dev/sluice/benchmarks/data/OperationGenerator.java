@@ -4,22 +4,22 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Generates a workload's random operations and submits them to a backend. Not thread-safe; each thread has its own. */
-final class Operations {
+final class OperationGenerator {
     private static final int SCAN_ROWS_MAX = 100;
 
     private final Workload workload;
     private final KeyDistribution.Chooser chooser;
     private final DataSet data;
-    private final Contestant contestant;
+    private final BenchmarkBackend contestant;
     private final SplittableRandom random;
     private final AtomicLong rowCount;
 
     /** @param rowCount the backend's row count, which inserts increase */
-    Operations(
+    OperationGenerator(
             Workload workload,
             KeyDistribution.Chooser chooser,
             DataSet data,
-            Contestant contestant,
+            BenchmarkBackend contestant,
             SplittableRandom random,
             AtomicLong rowCount) {
         this.workload = workload;
@@ -30,7 +30,7 @@ final class Operations {
         this.rowCount = rowCount;
     }
 
-    void begin(Contestant.Done done) {
+    void begin(BenchmarkBackend.Done done) {
         Workload.Kind kind = workload.next(random);
         switch (kind) {
             case READ -> contestant.read(chosen(), done);

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-final class SocketsContestantTest {
+final class RawSocketBackendTest {
     /** Does not divide the number of operation types, so every type is sent over every socket. */
     private static final int SERVERS = 2;
     /** Larger than the buffers at both ends. */
@@ -21,12 +21,12 @@ final class SocketsContestantTest {
         CountDownLatch ended = new CountDownLatch(OPERATIONS);
         AtomicInteger failed = new AtomicInteger();
         AtomicInteger heard = new AtomicInteger();
-        Contestant.Done done = ok -> {
+        BenchmarkBackend.Done done = ok -> {
             heard.incrementAndGet();
             failed.addAndGet(ok ? 0 : 1);
             ended.countDown();
         };
-        try (SocketsContestant sockets = SocketsContestant.open(SERVERS, VALUE_BYTES, OPERATIONS)) {
+        try (RawSocketBackend sockets = RawSocketBackend.open(SERVERS, VALUE_BYTES, OPERATIONS)) {
             for (int i = 0; i < OPERATIONS; i += 3) {
                 long row = (long) i * DataSet.ROWS_PER_HASH_KEY;
                 sockets.read(row, done);
@@ -42,7 +42,7 @@ final class SocketsContestantTest {
     @Test
     void whatIsUnderWayEndsOnceWhenItIsClosed() throws IOException {
         AtomicInteger heard = new AtomicInteger();
-        SocketsContestant sockets = SocketsContestant.open(SERVERS, VALUE_BYTES, OPERATIONS);
+        RawSocketBackend sockets = RawSocketBackend.open(SERVERS, VALUE_BYTES, OPERATIONS);
         for (int i = 0; i < OPERATIONS; i++) {
             sockets.read((long) i * DataSet.ROWS_PER_HASH_KEY, ok -> heard.incrementAndGet());
         }
@@ -53,7 +53,7 @@ final class SocketsContestantTest {
 
     @Test
     void anOperationOnAClosedOneFails() throws IOException {
-        SocketsContestant sockets = SocketsContestant.open(1, 100, 1);
+        RawSocketBackend sockets = RawSocketBackend.open(1, 100, 1);
         sockets.close();
         AtomicInteger failed = new AtomicInteger();
 

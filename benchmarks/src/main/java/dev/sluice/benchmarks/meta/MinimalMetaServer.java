@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A minimal meta server that has only the journal, the state and meta images. */
-final class BenchedMember implements AutoCloseable {
+final class MinimalMetaServer implements AutoCloseable {
     private static final long FIRST_ELECTION_MS = 100;
     private static final long ELECTION_MS = 1_000;
 
@@ -27,7 +27,7 @@ final class BenchedMember implements AutoCloseable {
     private final MetaLeader leader;
 
     /** Opens the data in the directory and joins the group. */
-    BenchedMember(Path directory, int self, List<RatisOptions.Member> members) {
+    MinimalMetaServer(Path directory, int self, List<RatisOptions.Member> members) {
         loop = new ThreadEventLoop("benched-" + self);
         images = new ImageStore(new LocalFileSystem(), directory.resolve("images"), new ImageWriteThrottle());
         journal = new RatisJournal(

@@ -29,18 +29,18 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** A simulated replica server: a real node stream backed by replicas that store no data. */
-final class ImaginaryNode implements NodeStream.Node {
+final class StubReplicaServer implements NodeStream.Node {
     private static final int SLOTS = 5;
     private static final long DISK_BYTES = 1L << 50;
 
-    private final ImaginaryCluster cluster;
+    private final StubbedCluster cluster;
     private final HostPort self;
     private final NodeStream stream;
     private final Map<Gpid, PartitionDirective> told = new TreeMap<>();
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int slotsInUse;
 
-    ImaginaryNode(ImaginaryCluster cluster, HostPort self, RpcClient rpc) throws IOException {
+    StubReplicaServer(StubbedCluster cluster, HostPort self, RpcClient rpc) throws IOException {
         this.cluster = cluster;
         this.self = self;
         NodeIdentity identity = NodeIdentity.begin(
@@ -50,7 +50,7 @@ final class ImaginaryNode implements NodeStream.Node {
         this.stream = new NodeStream(
                 cluster.time(),
                 rpc,
-                List.of(ImaginaryCluster.META),
+                List.of(StubbedCluster.META),
                 self,
                 identity,
                 new Lease(cluster.time()),

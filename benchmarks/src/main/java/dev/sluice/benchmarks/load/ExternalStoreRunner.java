@@ -16,7 +16,7 @@ import java.util.List;
  * --mib=N --tsv=FILE --out=FILE} loads them and writes JSON whose {@code phases} have {@code phase}, {@code wall_s} and {@code cpu_s}. The
  * phases are {@code build}, {@code load}, and fsynced copies with names that start with {@code limit}.
  */
-record Peer(Path directory, Path scratch, StopSignal stop) {
+record ExternalStoreRunner(Path directory, Path scratch, StopSignal stop) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String COPIES = "limit";
 
@@ -25,7 +25,7 @@ record Peer(Path directory, Path scratch, StopSignal stop) {
         return TsvInput.of(file);
     }
 
-    VisibleRun.Round measure(TsvInput input) throws IOException, StoppedException {
+    EndToEndLoadRun.Round measure(TsvInput input) throws IOException, StoppedException {
         Path report = scratch.resolve("peer.json");
         run(List.of(
                 "--mib=" + Math.max(1, input.bytes() >> 20),
@@ -37,9 +37,9 @@ record Peer(Path directory, Path scratch, StopSignal stop) {
     }
 
     /** Parses the report. The peer's load phase includes its first reads, and the fastest copy method is used. */
-    static VisibleRun.Round round(String report) throws IOException {
+    static EndToEndLoadRun.Round round(String report) throws IOException {
         JsonNode phases = JSON.readTree(report).path("phases");
-        return new VisibleRun.Round(
+        return new EndToEndLoadRun.Round(
                 fastest(phases, COPIES), fastest(phases, "build"), fastest(phases, "load"), new Cost(0, 0));
     }
 

@@ -1,8 +1,8 @@
 package dev.sluice.benchmarks.load;
 
 /** Parses metrics in the Prometheus text format. */
-final class Meters {
-    private Meters() {}
+final class PrometheusTextParser {
+    private PrometheusTextParser() {}
 
     /** Returns the sum of all series of a metric. Throws {@link IllegalArgumentException} if there is none. */
     static long value(String metrics, String name) {

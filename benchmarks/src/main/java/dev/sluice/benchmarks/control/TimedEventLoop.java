@@ -4,11 +4,11 @@ import dev.sluice.common.time.EventLoop;
 import java.util.concurrent.Executor;
 
 /** An event loop decorator that measures the real time spent in its own tasks, excluding the rest of the simulation. */
-final class BusyTime implements EventLoop, Executor {
+final class TimedEventLoop implements EventLoop, Executor {
     private final EventLoop time;
     private long nanos;
 
-    BusyTime(EventLoop time) {
+    TimedEventLoop(EventLoop time) {
         this.time = time;
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
-final class MetersTest {
+final class PrometheusTextParserTest {
     private static final String METRICS = """
             # TYPE bytes_total counter
             bytes_total{disk="1"} 1.5E9
@@ -16,12 +16,13 @@ final class MetersTest {
 
     @Test
     void aMeterIsTheSumOfItsLines() {
-        assertThat(Meters.value(METRICS, "bytes_total")).isEqualTo(1_500_000_001);
-        assertThat(Meters.value(METRICS, "files")).isEqualTo(3);
+        assertThat(PrometheusTextParser.value(METRICS, "bytes_total")).isEqualTo(1_500_000_001);
+        assertThat(PrometheusTextParser.value(METRICS, "files")).isEqualTo(3);
     }
 
     @Test
     void aMeterThatIsNotThereIsNamed() {
-        assertThatThrownBy(() -> Meters.value(METRICS, "bytes")).hasMessageContaining("meter bytes: expected");
+        assertThatThrownBy(() -> PrometheusTextParser.value(METRICS, "bytes"))
+                .hasMessageContaining("meter bytes: expected");
     }
 }

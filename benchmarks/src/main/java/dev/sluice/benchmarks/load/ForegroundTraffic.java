@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Foreground client traffic: one open-loop reader and one open-loop writer. The writer cycles through its own rows. The reader reads a
  * set's rows, or the writer's rows if the app holds no set yet.
  */
-final class Foreground implements AutoCloseable {
+final class ForegroundTraffic implements AutoCloseable {
     private static final int OWN_ROWS_MIN = 10_000;
     /** The minimum time between writes to the same row, long enough for the previous write to have completed or failed. */
     private static final int SECONDS_PER_ROUND = 20;
@@ -59,7 +59,7 @@ final class Foreground implements AutoCloseable {
      * @param table must use a client that does not retry, so that every rejection is counted
      * @param sets sets with identical keys; each read must return the value from one of them. Null to read the writer's rows
      */
-    Foreground(Table table, Rates rates, int valueBytes, long seed, @Nullable List<LoadRows> sets) {
+    ForegroundTraffic(Table table, Rates rates, int valueBytes, long seed, @Nullable List<LoadRows> sets) {
         this.table = table;
         this.rates = rates;
         this.sets = sets;

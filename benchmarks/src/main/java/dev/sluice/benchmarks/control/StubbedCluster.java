@@ -42,7 +42,7 @@ import java.util.function.Function;
 import org.apache.thrift.TBase;
 
 /** A real single-member meta group with any number of simulated nodes, run on one thread in virtual time. */
-final class ImaginaryCluster implements StateListener {
+final class StubbedCluster implements StateListener {
     static final HostPort META = new HostPort("10.0.0.1", 34601);
 
     private static final HostPort ADMINISTRATOR = new HostPort("10.0.0.9", 1);
@@ -58,14 +58,14 @@ final class ImaginaryCluster implements StateListener {
             "meta_server.bulk_load_verify", "checksum");
 
     private final VirtualTime time = new VirtualTime();
-    private final BusyTime busy = new BusyTime(time);
+    private final TimedEventLoop busy = new TimedEventLoop(time);
     private final CountedStreams.Traffic traffic = new CountedStreams.Traffic();
     private final SimulatedNetwork network;
     private final RpcClient administrator;
     private final CountedJournal journal;
     private final MetaLeader leader;
-    private final Map<HostPort, ImaginaryNode> nodes = new LinkedHashMap<>();
-    private final Map<Gpid, ImaginaryGroup> groups = new HashMap<>();
+    private final Map<HostPort, StubReplicaServer> nodes = new LinkedHashMap<>();
+    private final Map<Gpid, StubReplicaGroup> groups = new HashMap<>();
     private long records;
 
     /**
@@ -97,7 +97,7 @@ final class ImaginaryCluster implements StateListener {
     }
 
     /** Creates the cluster with one app, and waits until all its partitions are healthy. */
-    ImaginaryCluster(int nodeCount, int partitions, int filesPerPartition) throws IOException {
+    StubbedCluster(int nodeCount, int partitions, int filesPerPartition) throws IOException {
         network = new SimulatedNetwork(
                 time,
                 new Random(1),
@@ -124,7 +124,7 @@ final class ImaginaryCluster implements StateListener {
                         busy,
                         leader,
                         new BlockStores(List.of())
-                                .with(STORE, new ImaginaryStore(set, 1, partitions, filesPerPartition)),
+                                .with(STORE, new StubBlockStore(set, 1, partitions, filesPerPartition)),
                         (store, owner) -> busy,
                         network.client(META, busy, null),
                         new RemoteCommands(ServerInfo.startedAt(0)),
@@ -141,12 +141,12 @@ final class ImaginaryCluster implements StateListener {
         inMemory.lead();
         for (int i = 0; i < nodeCount; i++) {
             HostPort address = new HostPort("10.0." + (1 + i / 250) + "." + (1 + i % 250), 34801);
-            ImaginaryNode node = new ImaginaryNode(
+            StubReplicaServer node = new StubReplicaServer(
                     this, address, new CountedStreams(network.client(address, time::execute, null), traffic));
             nodes.put(address, node);
             node.start();
         }
-        await("the nodes are registered", () -> nodes.values().stream().allMatch(ImaginaryNode::isRegistered));
+        await("the nodes are registered", () -> nodes.values().stream().allMatch(StubReplicaServer::isRegistered));
         ask(
                 AdminRpcs.CREATE_APP,
                 new CreateAppRequest()
@@ -220,16 +220,16 @@ final class ImaginaryCluster implements StateListener {
         return time;
     }
 
-    ImaginaryNode node(HostPort address) {
-        ImaginaryNode node = nodes.get(address);
+    StubReplicaServer node(HostPort address) {
+        StubReplicaServer node = nodes.get(address);
         if (node == null) {
             throw new IllegalStateException("no node " + address);
         }
         return node;
     }
 
-    ImaginaryGroup group(Gpid gpid) {
-        return groups.computeIfAbsent(gpid, unknown -> new ImaginaryGroup(this));
+    StubReplicaGroup group(Gpid gpid) {
+        return groups.computeIfAbsent(gpid, unknown -> new StubReplicaGroup(this));
     }
 
     @Override

@@ -23,14 +23,14 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /** The baseline for app checkpoints: reads one replica's rows in order and rewrites them, with an fsync per file. */
-final class PlainRewrite {
+final class SstRewriteBaseline {
     private static final int THREADS = 2;
 
     private final List<Path> files;
     private final SstOptions options;
     private final StopSignal stop;
 
-    PlainRewrite(List<Path> files, SstOptions options, StopSignal stop) {
+    SstRewriteBaseline(List<Path> files, SstOptions options, StopSignal stop) {
         this.files = files;
         this.options = options;
         this.stop = stop;

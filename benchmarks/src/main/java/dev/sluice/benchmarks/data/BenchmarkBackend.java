@@ -1,7 +1,7 @@
 package dev.sluice.benchmarks.data;
 
 /** A backend that executes the benchmark's operations. */
-interface Contestant {
+interface BenchmarkBackend {
     String name();
 
     /** Starts a read. {@code done} is called on completion, possibly before this method returns. */
