@@ -6,7 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.Sluice;
 import dev.sluice.dist.logging.FatalErrors;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
@@ -64,7 +64,7 @@ final class Server {
         Files.createDirectories(temporary);
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(QuickStart.JVM_OPTIONS);
+        command.addAll(FastStartupJvmOptions.JVM_OPTIONS);
         command.addAll(FatalErrors.JVM_OPTIONS);
         command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-Djava.io.tmpdir=" + temporary));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Sluice.class.getName(), kind));

@@ -41,7 +41,7 @@ class ConformanceTest {
 
     private Onebox onebox;
     private SluiceClient client;
-    private final Map<String, AppPlace> apps = new HashMap<>();
+    private final Map<String, AppPlacement> apps = new HashMap<>();
     private final Map<HostPort, RawConnection> connections = new HashMap<>();
 
     @BeforeAll
@@ -64,21 +64,21 @@ class ConformanceTest {
         for (HostPort server : layout.replicaServers()) {
             connections.put(server, new RawConnection(server));
         }
-        for (AppPlace place : apps.values()) {
+        for (AppPlacement place : apps.values()) {
             // The meta server's view is not enough; a successful wipe proves that each primary is serving.
             await().atMost(30, TimeUnit.SECONDS)
                     .ignoreExceptions()
-                    .untilAsserted(() -> new Desk(1, place, connections).wipe());
+                    .untilAsserted(() -> new CaseExecutor(1, place, connections).wipe());
         }
     }
 
     private void create(String app, int partitions, Map<String, String> envs) {
         client.admin().createApp(app, partitions, REPLICA_SERVERS, envs, true);
         client.admin().awaitHealthy(app, 60_000);
-        apps.put(app, AppPlace.of(client, app));
+        apps.put(app, AppPlacement.of(client, app));
     }
 
-    private AppPlace place(String app) {
+    private AppPlacement place(String app) {
         return Objects.requireNonNull(apps.get(app), app);
     }
 
@@ -128,7 +128,7 @@ class ConformanceTest {
     }
 
     private void run(String file, Case each, String app, int header) throws Exception {
-        Desk desk = new Desk(header, place(app), connections);
+        CaseExecutor desk = new CaseExecutor(header, place(app), connections);
         desk.wipe();
         try {
             for (Line line : each.lines()) {
@@ -157,7 +157,7 @@ class ConformanceTest {
         client.admin().setAppEnvs(app, envs);
     }
 
-    private void clearEnvs(String app, Desk desk) {
+    private void clearEnvs(String app, CaseExecutor desk) {
         if (!app.equals("envs") || client.admin().app(app).getEnvs().isEmpty()) {
             return;
         }
@@ -168,7 +168,7 @@ class ConformanceTest {
                 .untilAsserted(() -> assertThat(desk.perform(probe)).contains("error=0"));
     }
 
-    private static void check(String file, Case each, Line line, Desk desk) throws Exception {
+    private static void check(String file, Case each, Line line, CaseExecutor desk) throws Exception {
         Operation operation = new Operation(line.request());
         List<String> reply = new ArrayList<>(desk.perform(operation));
         assertThat(operation.ignored())

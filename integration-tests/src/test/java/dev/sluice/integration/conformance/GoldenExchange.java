@@ -38,7 +38,7 @@ final class GoldenExchange {
 
     private GoldenExchange() {}
 
-    static void run(AppPlace app) throws Exception {
+    static void run(AppPlacement app) throws Exception {
         assertThat(app.appId()).as("the examples are for app 2").isEqualTo(2);
         HostPort primary = app.primary(5);
         try (RawConnection connection = new RawConnection(primary)) {

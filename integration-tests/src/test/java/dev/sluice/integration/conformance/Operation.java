@@ -45,7 +45,7 @@ final class Operation {
 
     byte[] bytes(int index) {
         positionsAskedFor = Math.max(positionsAskedFor, index + 1);
-        return Words.bytes(index < positional.size() ? positional.get(index) : "");
+        return TableNotation.bytes(index < positional.size() ? positional.get(index) : "");
     }
 
     /** Returns the arguments that were never read, because they are misspelled or belong to another verb. */
@@ -72,7 +72,7 @@ final class Operation {
 
     Blob blob(String name) {
         String text = find(name);
-        return Blob.of(Words.bytes(text == null ? "" : text));
+        return Blob.of(TableNotation.bytes(text == null ? "" : text));
     }
 
     long number(String name, long absent) {
@@ -85,7 +85,7 @@ final class Operation {
     }
 
     List<String> list(int index) {
-        return Words.elements(positional(index));
+        return TableNotation.elements(positional(index));
     }
 
     /** Parses an expiry timestamp in seconds: a number, or a relative time such as {@code now+100} or {@code now-1}. */
@@ -104,10 +104,10 @@ final class Operation {
     /** Returns the stored key for {@code hash:sort}, or the literal bytes after {@code raw:}. */
     static byte[] storedKey(String text) {
         if (text.startsWith("raw:")) {
-            return Words.bytes(text.substring(4));
+            return TableNotation.bytes(text.substring(4));
         }
-        String[] pair = Words.pair(text);
-        return storedKey(Words.bytes(pair[0]), Words.bytes(pair[1]));
+        String[] pair = TableNotation.pair(text);
+        return storedKey(TableNotation.bytes(pair[0]), TableNotation.bytes(pair[1]));
     }
 
     static byte[] storedKey(byte[] hashKey, byte[] sortKey) {

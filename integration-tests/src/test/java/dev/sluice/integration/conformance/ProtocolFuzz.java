@@ -76,8 +76,8 @@ final class ProtocolFuzz {
     private final Random random = new Random(seed);
     private final RandomMessages messages = new RandomMessages(random);
     private final List<Rpc<?, ?>> rpcs;
-    private final AppPlace app;
-    private final AppPlace steadyApp;
+    private final AppPlacement app;
+    private final AppPlacement steadyApp;
     private final List<HostPort> servers;
     private final Map<HostPort, RawConnection> victims = new HashMap<>();
     private final TreeMap<String, Integer> sentByCode = new TreeMap<>();
@@ -88,7 +88,7 @@ final class ProtocolFuzz {
      * @param app the app that is fuzzed and may be damaged
      * @param steadyApp the app that must stay unaffected
      */
-    ProtocolFuzz(AppPlace app, AppPlace steadyApp, List<HostPort> servers) {
+    ProtocolFuzz(AppPlacement app, AppPlacement steadyApp, List<HostPort> servers) {
         this.app = app;
         this.steadyApp = steadyApp;
         this.servers = servers;
@@ -193,7 +193,7 @@ final class ProtocolFuzz {
         }
     }
 
-    private static Head head(AppPlace app) {
+    private static Head head(AppPlacement app) {
         return new Head(1, app.appId(), 0, 1_000, 0, false);
     }
 

@@ -60,8 +60,8 @@ final class ProtocolFuzzTest {
     @Test
     void brokenRequestsOfEveryCodeHarmNobodyElse() throws Exception {
         // Create the fuzzed app first, because random app ids are mostly small.
-        AppPlace fuzzed = create("fuzz");
-        AppPlace steady = create("steady");
+        AppPlacement fuzzed = create("fuzz");
+        AppPlacement steady = create("steady");
         List<HostPort> servers = new ArrayList<>(onebox.layout().replicaServers());
         servers.addAll(onebox.layout().metaServers());
 
@@ -72,11 +72,11 @@ final class ProtocolFuzzTest {
                         RandomMessages.allRpcs().stream().map(Rpc::taskCode).toArray(String[]::new));
     }
 
-    private AppPlace create(String app) {
+    private AppPlacement create(String app) {
         client.admin().createApp(app, 1, REPLICA_SERVERS, Map.of(), true);
         client.admin().awaitHealthy(app, 60_000);
         // A successful write proves that the primary is serving; the meta leader's record alone does not.
         ClientException.await(client.table(app).put(new byte[] {'h'}, new byte[] {'s'}, new byte[] {'v'}));
-        return AppPlace.of(client, app);
+        return AppPlacement.of(client, app);
     }
 }

@@ -39,10 +39,10 @@ record TableOfCases(String file, List<Case> cases) {
         String plain = eventually ? line.substring(1) : line;
         int arrow = plain.indexOf("->");
         String request = arrow < 0 ? plain : plain.substring(0, arrow);
-        List<String> expected = Words.of(arrow < 0 ? "error=0" : plain.substring(arrow + 2));
+        List<String> expected = TableNotation.of(arrow < 0 ? "error=0" : plain.substring(arrow + 2));
         if (expected.isEmpty()) {
             throw new IllegalArgumentException("line " + number + " expects nothing: " + line);
         }
-        return new Line(number, eventually, Words.of(request), expected);
+        return new Line(number, eventually, TableNotation.of(request), expected);
     }
 }

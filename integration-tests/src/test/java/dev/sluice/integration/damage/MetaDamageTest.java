@@ -16,7 +16,7 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.admin.AppStatus;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -125,7 +125,7 @@ final class MetaDamageTest {
     @Test
     void aWipedMemberJoinsALeaderWhoseNewestImageIsCorrupt() throws Exception {
         layout = OneboxLayout.onFreePorts(directory, 3, 1);
-        try (OneboxProcesses processes = OneboxProcesses.start(layout, QuickStart.JVM_OPTIONS)) {
+        try (OneboxProcesses processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS)) {
             connect();
             writeImage();
             createApp();

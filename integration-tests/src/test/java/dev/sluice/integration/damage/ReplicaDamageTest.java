@@ -24,7 +24,7 @@ import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -123,7 +123,7 @@ class ReplicaDamageTest {
     @BeforeAll
     static void start() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, SERVERS);
-        processes = OneboxProcesses.start(layout, QuickStart.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
         client = SluiceClient.connect(
                 layout.metaServers(),
                 ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000));

@@ -29,7 +29,7 @@ import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.limits.SampleRequests.Sample;
 import dev.sluice.integration.limits.SampleRequests.Server;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.admin.Command;
 import dev.sluice.wire.admin.ListAppsRequest;
@@ -116,7 +116,7 @@ class LargestInputsTest {
                 .with(LONG_TIMEOUTS);
         processes = OneboxProcesses.start(
                 layout,
-                Stream.concat(QuickStart.JVM_OPTIONS.stream(), DEFAULT_HEAP.stream())
+                Stream.concat(FastStartupJvmOptions.JVM_OPTIONS.stream(), DEFAULT_HEAP.stream())
                         .toList());
         client = SluiceClient.connect(
                 layout.metaServers(),

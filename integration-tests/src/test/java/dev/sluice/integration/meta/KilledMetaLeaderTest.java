@@ -26,7 +26,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ final class KilledMetaLeaderTest {
     @BeforeEach
     void start() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 3, 1);
-        processes = OneboxProcesses.start(layout, QuickStart.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
         client = SluiceClient.connect(
                 layout.metaServers(),
                 ClientOptions.DEFAULTS.withTimeoutMs(30_000).withAdminTimeoutMs(30_000));

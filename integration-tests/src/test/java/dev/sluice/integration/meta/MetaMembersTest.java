@@ -12,7 +12,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.wire.admin.NodeStatus;
 import java.io.PrintWriter;
@@ -53,7 +53,7 @@ final class MetaMembersTest {
         OneboxLayout four = OneboxLayout.onFreePorts(directory.resolve("cluster"), 4, 1);
         layout = new OneboxLayout(
                 four.directory(), four.metaServers().subList(0, 3), four.replicaServers(), four.overrides());
-        processes = OneboxProcesses.start(layout, QuickStart.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
         processes.useLayout(four);
         client = SluiceClient.connect(
                 layout.metaServers(),

@@ -75,7 +75,7 @@ final class HaltedLeaderTest {
 
     private void loadWithAHalt(ProcessCluster cluster, int number, String point) throws Exception {
         String step = point.replaceFirst("load\\.(before|after)-", "");
-        LoadSource source = cluster.buildFileSet("store-" + number, new RowsOfALoad(number, 1));
+        LoadSource source = cluster.buildFileSet("store-" + number, new UniqueLoadRows(number, 1));
         assertThat(findRow(cluster, number)).as("before the load").isEmpty();
         set(cluster, point, "halt");
         List<CompletableFuture<Void>> asked = new ArrayList<>();
@@ -107,7 +107,7 @@ final class HaltedLeaderTest {
         cluster.processes().startMetaServer(0);
 
         awaitTheEnd(cluster, point, source);
-        assertThat(findRow(cluster, number)).as(point).hasValue(RowsOfALoad.VALUE);
+        assertThat(findRow(cluster, number)).as(point).hasValue(UniqueLoadRows.VALUE);
         assertThat(cluster.awaitEqualReplicas().rows()).as(point).isEqualTo(number + 1L);
         cluster.awaitNothingStaged();
         asked.forEach(CompletableFuture::join);
@@ -116,7 +116,7 @@ final class HaltedLeaderTest {
     private static Optional<byte[]> findRow(ProcessCluster cluster, int number) {
         return cluster.client()
                 .table(APP)
-                .get(RowsOfALoad.key(number, 0), bytes(""))
+                .get(UniqueLoadRows.key(number, 0), bytes(""))
                 .join();
     }
 

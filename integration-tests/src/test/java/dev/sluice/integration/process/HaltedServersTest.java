@@ -40,7 +40,7 @@ final class HaltedServersTest {
                 directory, PARTITIONS, Map.of("replication.allow_fault_points", "true"), ProcessCluster.CLIENT)) {
             for (int i = 0; i < LOADS.size(); i++) {
                 Halts halts = LOADS.get(i);
-                LoadSource source = cluster.buildFileSet("store-" + i, new RowsOfALoad(i, ROWS));
+                LoadSource source = cluster.buildFileSet("store-" + i, new UniqueLoadRows(i, ROWS));
                 int first = i % REPLICAS;
                 int second = (i + 1) % REPLICAS;
                 willHalt(cluster, first, halts.first());

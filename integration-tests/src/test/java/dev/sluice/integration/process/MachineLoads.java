@@ -92,7 +92,7 @@ final class MachineLoads {
         for (int number = 0; number < outcomes.size(); number++) {
             int load = number;
             long found = IntStream.range(0, ROWS)
-                    .filter(row -> isThere(table, RowsOfALoad.key(load, row)))
+                    .filter(row -> isThere(table, UniqueLoadRows.key(load, row)))
                     .count();
             boolean isRight = switch (outcomes.get(load)) {
                 case WHOLE -> found == ROWS;
@@ -138,7 +138,7 @@ final class MachineLoads {
     private LoadSource build(int number, List<String> keys) throws Exception {
         Path root = directory.resolve("set-" + number);
         List<Row> rows = new ArrayList<>();
-        RowsOfALoad own = new RowsOfALoad(number, ROWS);
+        UniqueLoadRows own = new UniqueLoadRows(number, ROWS);
         for (Row row = own.next(); row != null; row = own.next()) {
             rows.add(row);
         }

@@ -67,7 +67,7 @@ final class ProcessCluster implements AutoCloseable {
             throws IOException {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICAS)
                 .with(options);
-        OneboxProcesses processes = OneboxProcesses.start(layout, QuickStart.JVM_OPTIONS);
+        OneboxProcesses processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
         try {
             SluiceClient connected = SluiceClient.connect(layout.metaServers(), client);
             try {

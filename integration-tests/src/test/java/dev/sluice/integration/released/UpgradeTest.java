@@ -27,7 +27,7 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.meta.Writer;
-import dev.sluice.integration.process.QuickStart;
+import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -80,7 +80,7 @@ final class UpgradeTest {
     void prepare() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), SERVERS, SERVERS)
                 .with(Map.of("replication.bulk_load_bytes_per_second_max", SLOW_BYTES_PER_SECOND));
-        processes = OneboxProcesses.idle(layout, QuickStart.JVM_OPTIONS);
+        processes = OneboxProcesses.idle(layout, FastStartupJvmOptions.JVM_OPTIONS);
         client = SluiceClient.connect(layout.metaServers(), CLIENT);
         admin = client.admin();
     }

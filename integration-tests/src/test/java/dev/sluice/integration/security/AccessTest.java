@@ -59,14 +59,14 @@ class AccessTest {
     private static Path directory;
 
     private static final Map<String, SluiceClient> CLIENTS = new HashMap<>();
-    private static Authority authority;
+    private static TestCertificateAuthority authority;
     private static Onebox onebox;
     private static HostPort meta;
     private static HostPort replica;
 
     @BeforeAll
     static void start() throws Exception {
-        authority = new Authority(directory, "ours");
+        authority = new TestCertificateAuthority(directory, "ours");
         TlsSettings servers = authority.issue("node");
         onebox = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1)
                 .with(Map.of(

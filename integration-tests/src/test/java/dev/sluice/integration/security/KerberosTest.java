@@ -53,14 +53,14 @@ class KerberosTest {
 
     private final RpcIo io = RpcIo.start("kerberos-test", 2);
     private final AccessDenialLog denials = new AccessDenialLog();
-    private Realm realm;
+    private TestKerberosRealm realm;
     private Path keytab;
     private NettyRpcServer server;
     private NettyRpcClient client;
 
     @BeforeEach
     void start() throws Exception {
-        realm = new Realm(directory.resolve("realm"), "SLUICE.TEST");
+        realm = new TestKerberosRealm(directory.resolve("realm"), "SLUICE.TEST");
         keytab = realm.keytab(SERVICE);
         realm.logIn("first");
         AccessRules rules = new AccessRules(true, Set.of("node"), Set.of("ada"), Set.of(), Set.of(), true, 100);

@@ -38,12 +38,12 @@ class TlsClusterTest {
     @TempDir
     private Path directory;
 
-    private Authority authority;
+    private TestCertificateAuthority authority;
     private Onebox onebox;
 
     @BeforeEach
     void start() throws Exception {
-        authority = new Authority(directory, "ours");
+        authority = new TestCertificateAuthority(directory, "ours");
         onebox = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("cluster"), SERVERS, SERVERS));
     }
 

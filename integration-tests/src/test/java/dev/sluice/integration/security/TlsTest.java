@@ -49,14 +49,14 @@ class TlsTest {
     private Path directory;
 
     private final RpcIo io = RpcIo.start("tls-test", 2);
-    private Authority authority;
+    private TestCertificateAuthority authority;
     private TlsSettings serversOwn;
     private Tls tls;
     private NettyRpcServer server;
 
     @BeforeEach
     void issue() throws Exception {
-        authority = new Authority(directory, "ours");
+        authority = new TestCertificateAuthority(directory, "ours");
         serversOwn = authority.issue("server");
     }
 
@@ -105,7 +105,7 @@ class TlsTest {
     @Test
     void onlyServersOfATrustedAuthorityAndWithTheirAddressAreBelieved() throws Exception {
         start(false, false);
-        TlsSettings others = TlsSettings.trusting(new Authority(directory, "others").trusted());
+        TlsSettings others = TlsSettings.trusting(new TestCertificateAuthority(directory, "others").trusted());
         TlsSettings ours = TlsSettings.trusting(authority.trusted());
 
         assertThatThrownBy(() -> say("hello", others)).hasMessageContaining("no connection with TLS");
@@ -121,7 +121,7 @@ class TlsTest {
     @Test
     void aCertificateCanBeRequiredOfClients() throws Exception {
         start(true, true);
-        TlsSettings strangers = new Authority(directory, "others").issue("eve");
+        TlsSettings strangers = new TestCertificateAuthority(directory, "others").issue("eve");
         TlsSettings eve = new TlsSettings(authority.trusted(), strangers.identity(), "");
 
         assertThatThrownBy(() -> say("hello", TlsSettings.trusting(authority.trusted())))

@@ -31,7 +31,7 @@ final class BrokenCheckpointStoresTest {
         private final Administrator administrator;
 
         Run(long seed, Map<String, Integer> partitionsByApp) {
-            cluster = new Cluster(seed, false, Sabotage.NONE);
+            cluster = new Cluster(seed, false, BugInjection.NONE);
             administrator = new Administrator(cluster);
             new TreeMap<>(partitionsByApp)
                     .forEach((app, partitions) -> administrator.createApp(app, partitions, Map.of()));

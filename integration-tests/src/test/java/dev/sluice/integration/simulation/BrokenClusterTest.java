@@ -54,7 +54,7 @@ final class BrokenClusterTest {
 
     @Test
     void acknowledgingBeforePrepareIsCaught() {
-        assertCaught(new Sabotage() {
+        assertCaught(new BugInjection() {
             @Override
             public RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
                 return replaced(handlers, DataRpcs.PUT.taskCode(), new Before<UpdateRequest, UpdateResponse>() {
@@ -76,7 +76,7 @@ final class BrokenClusterTest {
      */
     @Test
     void checkingTheLeaseBeforeTheReadInsteadOfBehindItIsCaught() {
-        assertCaught(new Sabotage() {
+        assertCaught(new BugInjection() {
             @Override
             public RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
                 LeaseSeen seen = new LeaseSeen(node);
@@ -131,7 +131,7 @@ final class BrokenClusterTest {
 
     @Test
     void aDeposedMetaLeaderThatAnswersBeatsIsCaught() {
-        assertCaught(new Sabotage() {
+        assertCaught(new BugInjection() {
             @Override
             public void onJournals(InMemoryJournalGroup journals) {
                 journals.believeEveryLeader();
@@ -181,7 +181,7 @@ final class BrokenClusterTest {
 
     @Test
     void switchingAPrimaryWithoutItsGivingUpIsCaught() {
-        assertCaught(new Sabotage() {
+        assertCaught(new BugInjection() {
             @Override
             public void onReady(Cluster cluster) {
                 cluster.world().time().schedule(1_500, () -> {
@@ -196,7 +196,7 @@ final class BrokenClusterTest {
     void replayingAnIncrementAsAnOperationIsCaught() {
         // A node is equal only to itself.
         Map<SimulatedNode, Map<Path, Deque<ReplayedIncrements.Increment>>> tails = new HashMap<>();
-        assertCaught(new Sabotage() {
+        assertCaught(new BugInjection() {
             @Override
             public EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
                 return new ReplayedIncrements(engines, tails.computeIfAbsent(node, each -> new HashMap<>()));
@@ -231,7 +231,7 @@ final class BrokenClusterTest {
     }
 
     /** Adds a read cache to each server, which is invalidated when a row is written. */
-    private static final class CachedReads implements Sabotage {
+    private static final class CachedReads implements BugInjection {
         private final boolean emptiedByPublish;
         // A node is equal only to itself.
         private final Map<SimulatedNode, Map<ByteBuffer, Optional<byte[]>>> caches = new HashMap<>();
@@ -313,7 +313,7 @@ final class BrokenClusterTest {
     }
 
     /** Asserts that client histories alone reveal the bug, with the internal invariant checks disabled. */
-    private static void assertCaught(Sabotage sabotage) {
+    private static void assertCaught(BugInjection sabotage) {
         Optional<String> caught = Optional.empty();
         int seed = 0;
         while (caught.isEmpty() && seed < SEEDS_MAX) {
@@ -322,7 +322,7 @@ final class BrokenClusterTest {
         }
         System.out.println("caught with seed " + (seed - 1));
         assertThat(caught).as("within %d seeds", SEEDS_MAX).isPresent();
-        assertThat(new Simulation(seed - 1, Sabotage.NONE).findUnexplained(FAULTY_MS))
+        assertThat(new Simulation(seed - 1, BugInjection.NONE).findUnexplained(FAULTY_MS))
                 .as("the same seed with nothing broken")
                 .isEmpty();
     }

@@ -2,8 +2,8 @@ package dev.sluice.integration.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.integration.simulation.SlippingEngines.Slip;
-import dev.sluice.integration.simulation.SlippingEngines.Slips;
+import dev.sluice.integration.simulation.FaultyEngineFactory.Slip;
+import dev.sluice.integration.simulation.FaultyEngineFactory.Slips;
 import dev.sluice.replica.engine.EngineFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -41,10 +41,10 @@ final class BrokenEngineTest {
     /** Runs a seed and returns its failure, or an empty string. */
     private static String failureOf(int seed, Slips slips) {
         try {
-            new Simulation(seed, new Sabotage() {
+            new Simulation(seed, new BugInjection() {
                         @Override
                         public EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
-                            return new SlippingEngines(engines, slips);
+                            return new FaultyEngineFactory(engines, slips);
                         }
                     })
                     .run(FAULTY_MS);

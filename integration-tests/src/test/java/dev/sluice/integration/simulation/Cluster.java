@@ -61,15 +61,15 @@ final class Cluster implements StateListener {
             new InMemoryJournalGroup.Options(RatisOptions.leaseMs(ELECTION_MS), ELECTION_MS);
 
     private final World world = new World();
-    private final Chance chance;
-    private final Chance samples;
+    private final ForkableRandom chance;
+    private final ForkableRandom samples;
     private final SimulatedNetwork network;
     private final InMemoryJournalGroup journals;
     private final FileSets fileSets = new FileSets();
     private final CheckpointStores checkpointStores = new CheckpointStores(world, fileSets);
-    private final Ledger ledger = new Ledger(fileSets::rowsOf);
-    private final Images images = new Images(world);
-    private final PublishesInHistories publishes = new PublishesInHistories();
+    private final CommitLedger ledger = new CommitLedger(fileSets::rowsOf);
+    private final MetaDigestChecker images = new MetaDigestChecker(world);
+    private final PublishHistoryRecorder publishes = new PublishHistoryRecorder();
     private final List<SimulatedMeta> metas = new ArrayList<>();
     private final List<SimulatedNode> nodes = new ArrayList<>();
     /** Nodes that are permanently lost. */
@@ -77,14 +77,14 @@ final class Cluster implements StateListener {
 
     private final Config metaConfig;
     private final Config replicaConfig;
-    private final Sabotage sabotage;
+    private final BugInjection sabotage;
     private final Set<Long> publishedLoads = new TreeSet<>();
     private final Map<Gpid, Long> configured = new TreeMap<>();
     private boolean looks = true;
 
-    Cluster(long seed, boolean logFsync, Sabotage sabotage) {
+    Cluster(long seed, boolean logFsync, BugInjection sabotage) {
         this.sabotage = sabotage;
-        chance = Chance.of(seed);
+        chance = ForkableRandom.of(seed);
         samples = chance.fork("samples");
         network = new SimulatedNetwork(
                 world.time(),
@@ -157,7 +157,7 @@ final class Cluster implements StateListener {
     }
 
     private Machine machine(String name) {
-        Chance own = chance.fork(name + " hardware");
+        ForkableRandom own = chance.fork(name + " hardware");
         ClockOfMachine clock =
                 new ClockOfMachine(own.nextInt(1_000_000), 1 - DRIFT_MAX + own.nextDouble() * 2 * DRIFT_MAX, (long)
                         ((own.nextDouble() * 2 - 1) * WALL_SKEW_MS_MAX));
@@ -168,7 +168,7 @@ final class Cluster implements StateListener {
         return world;
     }
 
-    Chance chance() {
+    ForkableRandom chance() {
         return chance;
     }
 
@@ -192,15 +192,15 @@ final class Cluster implements StateListener {
         return fileSets.stores();
     }
 
-    Ledger ledger() {
+    CommitLedger ledger() {
         return ledger;
     }
 
-    Images images() {
+    MetaDigestChecker images() {
         return images;
     }
 
-    PublishesInHistories publishes() {
+    PublishHistoryRecorder publishes() {
         return publishes;
     }
 
@@ -295,7 +295,7 @@ final class Cluster implements StateListener {
         return looks;
     }
 
-    Sabotage sabotage() {
+    BugInjection sabotage() {
         return sabotage;
     }
 

@@ -23,7 +23,7 @@ final class EpochKeeper {
 
     private final Cluster cluster;
     private final Administrator administrator;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private boolean stopped;
 
     EpochKeeper(Cluster cluster, Administrator administrator) {

@@ -62,7 +62,7 @@ final class EpochScenario {
     private int sets;
 
     EpochScenario(long seed, int replicas, Map<String, String> envs) {
-        this.cluster = new Cluster(seed, true, Sabotage.NONE);
+        this.cluster = new Cluster(seed, true, BugInjection.NONE);
         this.replicas = replicas;
         this.client = new SimulatedProcess(cluster.world(), "reader", new SimulatedProcess.ClockOfMachine(0, 1, 0));
         this.rpc = cluster.network().client(new HostPort("10.0.9.3", 5000), client, null);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class Faults {
     private final Cluster cluster;
     private final World world;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final HostPort client;
     private final boolean logFsync;
     private final StorageFaults storage;
@@ -49,7 +49,7 @@ final class Faults {
 
     /** In some runs, fills the disks of some or all nodes. Like the faults below, it uses its own random stream. */
     void fillDisks() {
-        Chance ofDisks = cluster.chance().fork("full disks");
+        ForkableRandom ofDisks = cluster.chance().fork("full disks");
         if (ofDisks.oneIn(4)) {
             later(ofDisks.between(500, 3_000), () -> {
                 boolean all = ofDisks.nextBoolean();
@@ -69,7 +69,7 @@ final class Faults {
 
     /** In some runs, a node loses its disk during a load. */
     void loseDisk() {
-        Chance ofDisks = cluster.chance().fork("lost disks");
+        ForkableRandom ofDisks = cluster.chance().fork("lost disks");
         if (ofDisks.nextBoolean()) {
             later(ofDisks.between(500, 4_000), () -> loseDiskInALoad(ofDisks));
         }
@@ -77,7 +77,7 @@ final class Faults {
 
     /** In some runs, meta servers are killed during disk operations. */
     void breakCheckpoints() {
-        Chance ofMetas = cluster.chance().fork("checkpoints");
+        ForkableRandom ofMetas = cluster.chance().fork("checkpoints");
         if (ofMetas.nextBoolean()) {
             later(ofMetas.between(200, 2_000), () -> breakNextCheckpoint(ofMetas));
         }
@@ -85,7 +85,7 @@ final class Faults {
 
     /** In some runs, meta servers are replaced by ones with empty disks. */
     void renewMetas() {
-        Chance ofMembers = cluster.chance().fork("members");
+        ForkableRandom ofMembers = cluster.chance().fork("members");
         if (ofMembers.nextBoolean()) {
             later(ofMembers.between(500, 4_000), () -> renewNextMeta(ofMembers));
         }
@@ -93,7 +93,7 @@ final class Faults {
 
     /** In some runs, a node shuts down gracefully and notifies the leader. */
     void stopInOrder() {
-        Chance ofStops = cluster.chance().fork("orderly stops");
+        ForkableRandom ofStops = cluster.chance().fork("orderly stops");
         if (ofStops.oneIn(3)) {
             later(
                     ofStops.between(500, 4_000),
@@ -104,7 +104,7 @@ final class Faults {
 
     /** In some runs, one server's wall clock is wrong for a while. The other random choices of a seed stay the same. */
     void misadjustClock() {
-        Chance ofClocks = cluster.chance().fork("clocks");
+        ForkableRandom ofClocks = cluster.chance().fork("clocks");
         if (ofClocks.oneIn(3)) {
             later(ofClocks.between(200, 4_000), () -> misadjustClock(ofClocks));
         }
@@ -118,7 +118,7 @@ final class Faults {
         }
     }
 
-    private void misadjustClock(Chance ofClocks) {
+    private void misadjustClock(ForkableRandom ofClocks) {
         SimulatedMeta leader = cluster.leader();
         Machine machine = leader != null && ofClocks.nextBoolean()
                 ? leader.machine()
@@ -148,7 +148,7 @@ final class Faults {
         }
     }
 
-    private void renewNextMeta(Chance ofMembers) {
+    private void renewNextMeta(ForkableRandom ofMembers) {
         int index = ofMembers.nextInt(cluster.metas().size());
         if (cluster.journals().renew(index)) {
             SimulatedMeta victim = cluster.metas().get(index);
@@ -164,7 +164,7 @@ final class Faults {
         later(ofMembers.between(1_000, 4_000), () -> renewNextMeta(ofMembers));
     }
 
-    private void breakNextCheckpoint(Chance ofMetas) {
+    private void breakNextCheckpoint(ForkableRandom ofMetas) {
         SimulatedMeta victim =
                 cluster.metas().get(ofMetas.nextInt(cluster.metas().size()));
         if (cluster.metas().stream().allMatch(meta -> meta.machine().isAlive())) {
@@ -174,7 +174,7 @@ final class Faults {
         later(ofMetas.between(500, 3_000), () -> breakNextCheckpoint(ofMetas));
     }
 
-    private void loseDiskInALoad(Chance ofDisks) {
+    private void loseDiskInALoad(ForkableRandom ofDisks) {
         boolean loads = cluster.state().loads().byApp().values().stream()
                 .anyMatch(load -> load.phase().isLoading());
         if (!loads || isFragile() || storage.isUnrepaired() || !isCalm(cluster.faultOfPartitions())) {

@@ -131,11 +131,11 @@ final class FileSets {
             Optional<FileSetLocation> parent,
             int index,
             String name) {
-        return new SavedPartition(target, rowsByManifest, location, parent, index, name);
+        return new InMemoryCheckpointSink(target, rowsByManifest, location, parent, index, name);
     }
 
     /** Corrupts one file of a set permanently, or makes a few reads of it fail. Returns a description of the fault. */
-    String fail(String root, Chance chance) {
+    String fail(String root, ForkableRandom chance) {
         List<String> paths = manifestsByPath.keySet().stream()
                 .filter(path -> path.startsWith(root + "/"))
                 .toList();

@@ -18,7 +18,7 @@ final class Machine {
 
     private final World world;
     private final String name;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final CrashableFileSystem disk = new CrashableFileSystem();
     private final ClockOfMachine clock;
     private @Nullable SimulatedProcess process;
@@ -30,7 +30,7 @@ final class Machine {
 
     private Runnable onKilled = () -> {};
 
-    Machine(World world, String name, Chance chance, ClockOfMachine clock) {
+    Machine(World world, String name, ForkableRandom chance, ClockOfMachine clock) {
         this.world = world;
         this.name = name;
         this.chance = chance;

@@ -14,7 +14,7 @@ import java.util.function.BiConsumer;
  */
 final class MetaImageFaults {
     private final Cluster cluster;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final BiConsumer<Integer, Runnable> later;
 
     /** @param later runs a task after that many milliseconds, unless the faults have ended */

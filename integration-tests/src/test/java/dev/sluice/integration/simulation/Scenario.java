@@ -38,7 +38,7 @@ final class Scenario {
     private final Administrator administrator;
 
     Scenario(long seed) {
-        cluster = new Cluster(seed, false, Sabotage.NONE);
+        cluster = new Cluster(seed, false, BugInjection.NONE);
         administrator = new Administrator(cluster);
         administrator.createApp(APP, PARTITIONS, Map.of());
         awaitHealthy();

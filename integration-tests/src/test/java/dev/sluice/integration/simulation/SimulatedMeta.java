@@ -25,11 +25,11 @@ final class SimulatedMeta {
     private final int index;
     private final HostPort address;
     private final Machine machine;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private @Nullable MetaLeader leader;
     private @Nullable ImageStore images;
 
-    SimulatedMeta(Cluster cluster, int index, HostPort address, Machine machine, Chance chance) {
+    SimulatedMeta(Cluster cluster, int index, HostPort address, Machine machine, ForkableRandom chance) {
         this.cluster = cluster;
         this.index = index;
         this.address = address;

@@ -41,13 +41,13 @@ final class SimulatedNode {
     private final Cluster cluster;
     private final HostPort address;
     private final Machine machine;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private @Nullable ReplicaWiring wired;
     private @Nullable NodeIdentity identity;
     private boolean ready;
     private int runs;
 
-    SimulatedNode(Cluster cluster, HostPort address, Machine machine, Chance chance) {
+    SimulatedNode(Cluster cluster, HostPort address, Machine machine, ForkableRandom chance) {
         this.cluster = cluster;
         this.address = address;
         this.machine = machine;

@@ -107,12 +107,12 @@ final class SimulatedProcess implements Executor, Clock {
     }
 
     /** Returns a simulated thread pool, in which each task has a random latency. */
-    Executor pool(Chance chance, int latencyMsMax) {
+    Executor pool(ForkableRandom chance, int latencyMsMax) {
         return task -> world.time().schedule(chance.nextInt(latencyMsMax + 1), new Arrival(task));
     }
 
     /** Returns a simulated thread, which runs tasks in order with random latencies. */
-    Executor thread(Chance chance, int latencyMsMax) {
+    Executor thread(ForkableRandom chance, int latencyMsMax) {
         return new Executor() {
             private long busyUntilMs;
 

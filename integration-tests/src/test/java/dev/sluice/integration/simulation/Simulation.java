@@ -33,32 +33,32 @@ final class Simulation {
     private final Administrator administrator;
     private final Workload workload;
     private final Faults faults;
-    private final Loads loads;
-    private final Loads.Modes modes;
-    private final Compactions compactions;
-    private final Saves saves;
-    private final Epochs epochs;
+    private final LoadWorkload loads;
+    private final LoadWorkload.Modes modes;
+    private final CompactionWorkload compactions;
+    private final CheckpointWorkload saves;
+    private final EpochWorkload epochs;
     private final EpochKeeper epochKeeper;
 
     Simulation(long seed) {
-        this(seed, Sabotage.NONE);
+        this(seed, BugInjection.NONE);
     }
 
-    Simulation(long seed, Sabotage sabotage) {
-        boolean logFsync = Chance.of(seed).fork("options").oneIn(3);
+    Simulation(long seed, BugInjection sabotage) {
+        boolean logFsync = ForkableRandom.of(seed).fork("options").oneIn(3);
         cluster = new Cluster(seed, logFsync, sabotage);
         administrator = new Administrator(cluster);
         workload = new Workload(cluster, APP);
         faults = new Faults(cluster, workload.address(), logFsync);
-        modes = switch (Chance.of(seed).fork("modes").nextInt(8)) {
-            case 0, 1 -> Loads.Modes.REPLACE_AND_ROLL_BACK;
-            case 2 -> Loads.Modes.MERGE_AND_BEHIND;
-            default -> Loads.Modes.MERGE;
+        modes = switch (ForkableRandom.of(seed).fork("modes").nextInt(8)) {
+            case 0, 1 -> LoadWorkload.Modes.REPLACE_AND_ROLL_BACK;
+            case 2 -> LoadWorkload.Modes.MERGE_AND_BEHIND;
+            default -> LoadWorkload.Modes.MERGE;
         };
-        loads = new Loads(cluster, administrator, modes);
-        compactions = new Compactions(cluster, administrator);
-        saves = new Saves(cluster, administrator);
-        epochs = new Epochs(cluster, administrator);
+        loads = new LoadWorkload(cluster, administrator, modes);
+        compactions = new CompactionWorkload(cluster, administrator);
+        saves = new CheckpointWorkload(cluster, administrator);
+        epochs = new EpochWorkload(cluster, administrator);
         epochKeeper = new EpochKeeper(cluster, administrator);
     }
 
@@ -142,11 +142,11 @@ final class Simulation {
 
     private Map<String, String> envs() {
         Map<String, String> envs = new TreeMap<>();
-        if (modes == Loads.Modes.MERGE_AND_BEHIND) {
+        if (modes == LoadWorkload.Modes.MERGE_AND_BEHIND) {
             envs.putAll(BEHIND_ENVS);
         }
         if (cluster.chance().fork("epochs of the app").oneIn(2)) {
-            envs.putAll(Epochs.ENVS);
+            envs.putAll(EpochWorkload.ENVS);
         }
         return envs;
     }

@@ -24,7 +24,7 @@ final class StorageFaults {
 
     private final Cluster cluster;
     private final World world;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final BooleanSupplier isCalm;
     private @Nullable SimulatedNode victim;
     private boolean stopped;

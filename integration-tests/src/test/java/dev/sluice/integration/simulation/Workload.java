@@ -57,7 +57,7 @@ final class Workload {
 
     private final Cluster cluster;
     private final String app;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final SimulatedProcess process;
     private final RpcClient rpc;
     private final History history = new History();

@@ -4,13 +4,13 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 
 /** Starts manual compactions of the app at random intervals. */
-final class Compactions {
+final class CompactionWorkload {
     private final Cluster cluster;
     private final Administrator administrator;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private boolean stopped;
 
-    Compactions(Cluster cluster, Administrator administrator) {
+    CompactionWorkload(Cluster cluster, Administrator administrator) {
         this.cluster = cluster;
         this.administrator = administrator;
         this.chance = cluster.chance().fork("compactions");

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the HTTP endpoints that meta and replica servers serve on their RPC ports. */
 @Timeout(120)
-class HttpFacesTest {
+class HttpEndpointsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String COMPACTION = "/meta/app/start_compaction";
     private static final String SLOTS = "max_concurrent_bulk_load_downloading_count";

@@ -14,14 +14,14 @@ import org.apache.kerby.kerberos.kerb.KrbException;
 import org.apache.kerby.kerberos.kerb.server.SimpleKdcServer;
 
 /** A Kerberos realm for tests, with an in-process KDC. */
-final class Realm implements AutoCloseable {
+final class TestKerberosRealm implements AutoCloseable {
     private static final String CONFIGURATION = "java.security.krb5.conf";
 
     private final String name;
     private final Path directory;
     private final SimpleKdcServer tickets = new SimpleKdcServer();
 
-    Realm(Path directory, String name) throws Exception {
+    TestKerberosRealm(Path directory, String name) throws Exception {
         this.name = name;
         this.directory = Files.createDirectories(directory);
         tickets.setWorkDir(directory.toFile());

@@ -15,18 +15,18 @@ import java.util.Map;
 import java.util.Set;
 
 /** Marks and queries epochs, and compares each replica's snapshot of an epoch with the committed data. */
-final class Epochs {
+final class EpochWorkload {
     /** Enables periodic epochs; used in half of the runs. */
     static final Map<String, String> ENVS = Map.of("replica.epoch_interval_ms", "500");
 
     private final Cluster cluster;
     private final Administrator administrator;
-    private final Chance chance;
+    private final ForkableRandom chance;
 
     private long newest;
     private boolean stopped;
 
-    Epochs(Cluster cluster, Administrator administrator) {
+    EpochWorkload(Cluster cluster, Administrator administrator) {
         this.cluster = cluster;
         this.administrator = administrator;
         this.chance = cluster.chance().fork("epochs");

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * because no later read or write can miss it. A lagging replica cannot break this, because a new primary serves only after applying
  * everything it has prepared.
  */
-final class PublishesInHistories {
+final class PublishHistoryRecorder {
     private static final String CLIENT = "load";
     private static final int APP_ID = 1;
 

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 
 /** A certificate authority for tests that writes its certificates and keys to files. */
-final class Authority {
+final class TestCertificateAuthority {
     private final Path directory;
     private final X509Bundle root;
 
-    Authority(Path directory, String name) throws Exception {
+    TestCertificateAuthority(Path directory, String name) throws Exception {
         this.directory = Files.createDirectories(directory.resolve(name));
         this.root = new CertificateBuilder()
                 .ecp256()

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** B.16: complete loads from S3 and HDFS servers that are stopped and restarted during the load. */
 @Tag("long")
-class FarStoreLoadTest {
+class RemoteStoreLoadTest {
     private static final String APP = "far";
     private static final String ROOT = "sets";
     private static final int PARTITIONS = 2;
@@ -130,7 +130,7 @@ class FarStoreLoadTest {
             assertThat(cluster.client().admin().forecastBulkLoad(source)).contains("files");
             cluster.limitBytesPerSecond(50_000);
             cluster.client().admin().startBulkLoad(source);
-            cluster.awaitStatus(APP, FarStoreLoadTest::hasBegun);
+            cluster.awaitStatus(APP, RemoteStoreLoadTest::hasBegun);
             stop.run();
             cluster.limitBytesPerSecond(0);
             assertThat(cluster.query(APP).isEnded()).isFalse();

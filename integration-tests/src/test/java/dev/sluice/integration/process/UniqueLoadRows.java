@@ -7,14 +7,14 @@ import dev.sluice.bulkload.build.RowSource;
 import org.jspecify.annotations.Nullable;
 
 /** Generates rows whose keys are unique to one load number. */
-final class RowsOfALoad implements RowSource {
+final class UniqueLoadRows implements RowSource {
     static final byte[] VALUE = bytes("loaded");
 
     private final int number;
     private final int rows;
     private int row;
 
-    RowsOfALoad(int number, int rows) {
+    UniqueLoadRows(int number, int rows) {
         this.number = number;
         this.rows = rows;
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that every command, option, route and metric of an earlier release still exists. Additions are allowed. */
-final class FacesTest {
+final class ReleasedNamesTest {
     @TempDir
     private Path directory;
 

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Engines with an injected bug: once per run, one engine mishandles one key at one decree. */
-record SlippingEngines(EngineFactory engines, Slips slips) implements EngineFactory {
+record FaultyEngineFactory(EngineFactory engines, Slips slips) implements EngineFactory {
     /** The kinds of injected bug. */
     enum Slip {
         ONE_OF_A_BATCH_OF_INCREMENTS_IS_DROPPED,

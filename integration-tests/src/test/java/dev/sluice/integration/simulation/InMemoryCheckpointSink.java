@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one partition of an app checkpoint in the in-memory engine's format. */
-final class SavedPartition implements PartitionSink {
+final class InMemoryCheckpointSink implements PartitionSink {
     private final InMemoryBlockStore store;
     private final Map<String, List<RowChange>> rowsByManifest;
     private final FileSetLocation location;
@@ -41,7 +41,7 @@ final class SavedPartition implements PartitionSink {
     private int rows;
     private int tombstones;
 
-    SavedPartition(
+    InMemoryCheckpointSink(
             InMemoryBlockStore store,
             Map<String, List<RowChange>> rowsByManifest,
             FileSetLocation location,

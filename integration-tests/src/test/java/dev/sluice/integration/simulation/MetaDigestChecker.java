@@ -20,13 +20,13 @@ import java.util.Objects;
 import java.util.Set;
 
 /** Checks that all meta servers and meta images have the same state digest at each journal index. */
-final class Images {
+final class MetaDigestChecker {
     private final World world;
     private final Map<Long, Long> digests = new HashMap<>();
     private final Set<Long> made = new HashSet<>();
     private final Set<Long> givenUp = new HashSet<>();
 
-    Images(World world) {
+    MetaDigestChecker(World world) {
         this.world = world;
     }
 

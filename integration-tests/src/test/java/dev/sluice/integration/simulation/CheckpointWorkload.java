@@ -26,20 +26,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Randomly creates, deletes and restores app checkpoints. Every complete checkpoint is compared with the committed data. */
-final class Saves {
+final class CheckpointWorkload {
     private static final String RESTORED = "restored";
     private static final String DIRECTORY = "/backups";
 
     private final Cluster cluster;
     private final Administrator administrator;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final boolean restores;
     /** Each partition's last decree when a checkpoint was requested, by epoch. */
     private final Map<Long, Map<Integer, Long>> askedAt = new HashMap<>();
 
     private boolean stopped;
 
-    Saves(Cluster cluster, Administrator administrator) {
+    CheckpointWorkload(Cluster cluster, Administrator administrator) {
         this.cluster = cluster;
         this.administrator = administrator;
         this.chance = cluster.chance().fork("saves");

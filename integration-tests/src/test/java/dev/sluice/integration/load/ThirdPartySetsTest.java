@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests loads of third-party, signed and partly replaced file sets. */
-class SetsOfOthersTest {
+class ThirdPartySetsTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 12;
 
@@ -37,7 +37,7 @@ class SetsOfOthersTest {
     @Test
     void theSetOfAPegasusSparkJobIsLoaded() throws Exception {
         String app = "temp";
-        Path root = Path.of(Objects.requireNonNull(SetsOfOthersTest.class.getResource("/golden/pegasus-set"))
+        Path root = Path.of(Objects.requireNonNull(ThirdPartySetsTest.class.getResource("/golden/pegasus-set"))
                 .toURI());
         try (LoadCluster cluster = new LoadCluster(directory)) {
             cluster.create(app, PARTITIONS);

@@ -24,14 +24,14 @@ import java.util.TreeMap;
  * <p>A single journal record publishes a load and decides whether its rows may be visible. The published loads are compared with those that
  * each replica of each partition has applied.
  */
-final class Loads {
+final class LoadWorkload {
     private static final int KEYS = 8;
     /** An expiry one second after the expiry clock's origin. */
     private static final int EXPIRED = 1;
 
     private final Cluster cluster;
     private final Administrator administrator;
-    private final Chance chance;
+    private final ForkableRandom chance;
     private final Modes modes;
     private boolean stopped;
     private int sets;
@@ -45,7 +45,7 @@ final class Loads {
         MERGE_AND_BEHIND
     }
 
-    Loads(Cluster cluster, Administrator administrator, Modes modes) {
+    LoadWorkload(Cluster cluster, Administrator administrator, Modes modes) {
         this.cluster = cluster;
         this.administrator = administrator;
         this.modes = modes;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the load metrics that servers export to Prometheus. */
 @Timeout(180)
-class LoadMetersTest {
+class LoadMetricsTest {
     private static final int PARTITIONS = 2;
 
     @TempDir

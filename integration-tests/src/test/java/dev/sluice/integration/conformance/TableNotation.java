@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Tokenizes the lines of a conformance table, and converts between its notation and bytes. */
-final class Words {
-    private Words() {}
+final class TableNotation {
+    private TableNotation() {}
 
     /** Splits at spaces outside brackets. */
     static List<String> of(String line) {

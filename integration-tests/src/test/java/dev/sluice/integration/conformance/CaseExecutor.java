@@ -51,7 +51,7 @@ import org.apache.thrift.protocol.TType;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the requests of a conformance table and formats the replies in the table's notation. */
-final class Desk {
+final class CaseExecutor {
     private static final int WAIT_MS = 10_000;
     private static final int SILENCE_MS = 400;
     private static final String PREFIX = "RPC_RRDB_RRDB_";
@@ -74,7 +74,7 @@ final class Desk {
         HostPort secondary(int partitionIndex);
     }
 
-    Desk(int headerVersion, Place place, Map<HostPort, RawConnection> connections) {
+    CaseExecutor(int headerVersion, Place place, Map<HostPort, RawConnection> connections) {
         this.headerVersion = headerVersion;
         this.place = place;
         this.connections = connections;
@@ -195,9 +195,10 @@ final class Desk {
     private static MultiPutRequest multiPut(Operation op) {
         MultiPutRequest request = new MultiPutRequest().setHashKey(op.blob(0)).setExpireTsSeconds(op.expiry("expire"));
         for (String each : op.list(1)) {
-            String[] pair = Words.pair(each);
-            request.addToKvs(
-                    new KeyValue().setKey(Blob.of(Words.bytes(pair[0]))).setValue(Blob.of(Words.bytes(pair[1]))));
+            String[] pair = TableNotation.pair(each);
+            request.addToKvs(new KeyValue()
+                    .setKey(Blob.of(TableNotation.bytes(pair[0])))
+                    .setValue(Blob.of(TableNotation.bytes(pair[1]))));
         }
         return request;
     }
@@ -207,7 +208,7 @@ final class Desk {
         MultiPutRequest request = new MultiPutRequest().setHashKey(op.blob(0)).setExpireTsSeconds(op.expiry("expire"));
         for (int i = 0; i < count; i++) {
             request.addToKvs(new KeyValue()
-                    .setKey(Blob.of(Words.bytes(String.format(Locale.ROOT, "%06d", i))))
+                    .setKey(Blob.of(TableNotation.bytes(String.format(Locale.ROOT, "%06d", i))))
                     .setValue(op.blob("value")));
         }
         return write(op, "MULTI_PUT", hash(op), request, new UpdateResponse());
@@ -216,7 +217,7 @@ final class Desk {
     private static MultiRemoveRequest multiRemove(Operation op) {
         MultiRemoveRequest request =
                 new MultiRemoveRequest().setHashKey(op.blob(0)).setMaxCount(op.number("max", 0));
-        op.list(1).forEach(sortKey -> request.addToSortKeys(Blob.of(Words.bytes(sortKey))));
+        op.list(1).forEach(sortKey -> request.addToSortKeys(Blob.of(TableNotation.bytes(sortKey))));
         return request;
     }
 
@@ -247,10 +248,10 @@ final class Desk {
                 .setCheckType(CasCheckType.findByValue(op.integer("type", 0)))
                 .setCheckOperand(op.blob("operand"))
                 .setReturnCheckValue(op.has("+return"));
-        for (String each : Words.elements(op.find("do") == null ? "[]" : String.valueOf(op.find("do")))) {
-            String[] verb = Words.pair(each);
-            String[] row = Words.pair(verb[1]);
-            String[] value = Words.pair(row[1]);
+        for (String each : TableNotation.elements(op.find("do") == null ? "[]" : String.valueOf(op.find("do")))) {
+            String[] verb = TableNotation.pair(each);
+            String[] row = TableNotation.pair(verb[1]);
+            String[] value = TableNotation.pair(row[1]);
             request.addToMutateList(new Mutate()
                     .setOperation(
                             switch (verb[0]) {
@@ -258,8 +259,8 @@ final class Desk {
                                 case "delete" -> MutateOperation.MO_DELETE;
                                 default -> throw new IllegalArgumentException("no mutation " + each);
                             })
-                    .setSortKey(Blob.of(Words.bytes(row[0])))
-                    .setValue(Blob.of(Words.bytes(value[0])))
+                    .setSortKey(Blob.of(TableNotation.bytes(row[0])))
+                    .setValue(Blob.of(TableNotation.bytes(value[0])))
                     .setSetExpireTsSeconds(value[1].isEmpty() ? 0 : Operation.expiryOf(value[1])));
         }
         return request;
@@ -279,8 +280,8 @@ final class Desk {
                 .setSortKeyFilterPattern(pattern(op, "filter"))
                 .setReverse(op.has("+reverse"));
         if (op.find("keys") != null) {
-            Words.elements(String.valueOf(op.find("keys")))
-                    .forEach(sortKey -> request.addToSortKeys(Blob.of(Words.bytes(sortKey))));
+            TableNotation.elements(String.valueOf(op.find("keys")))
+                    .forEach(sortKey -> request.addToSortKeys(Blob.of(TableNotation.bytes(sortKey))));
         }
         return request;
     }
@@ -288,8 +289,9 @@ final class Desk {
     private static BatchGetRequest batchGet(Operation op) {
         BatchGetRequest request = new BatchGetRequest().setKeys(new ArrayList<>());
         for (String each : op.list(0)) {
-            String[] pair = Words.pair(each);
-            request.addToKeys(new FullKey(Blob.of(Words.bytes(pair[0])), Blob.of(Words.bytes(pair[1]))));
+            String[] pair = TableNotation.pair(each);
+            request.addToKeys(
+                    new FullKey(Blob.of(TableNotation.bytes(pair[0])), Blob.of(TableNotation.bytes(pair[1]))));
         }
         return request;
     }
@@ -297,7 +299,7 @@ final class Desk {
     private static byte[] batchHash(Operation op) {
         return op.list(0).isEmpty()
                 ? new byte[0]
-                : Words.bytes(Words.pair(op.list(0).get(0))[0]);
+                : TableNotation.bytes(TableNotation.pair(op.list(0).get(0))[0]);
     }
 
     private static GetScannerRequest getScanner(Operation op) {
@@ -335,7 +337,7 @@ final class Desk {
 
     private static FilterType filter(Operation op, String name) {
         String text = op.find(name);
-        return switch (text == null ? "none" : Words.pair(text)[0]) {
+        return switch (text == null ? "none" : TableNotation.pair(text)[0]) {
             case "none" -> FilterType.FT_NO_FILTER;
             case "anywhere" -> FilterType.FT_MATCH_ANYWHERE;
             case "prefix" -> FilterType.FT_MATCH_PREFIX;
@@ -346,7 +348,7 @@ final class Desk {
 
     private static Blob pattern(Operation op, String name) {
         String text = op.find(name);
-        return Blob.of(Words.bytes(text == null ? "" : Words.pair(text)[1]));
+        return Blob.of(TableNotation.bytes(text == null ? "" : TableNotation.pair(text)[1]));
     }
 
     private long context(Operation op) {
@@ -462,7 +464,7 @@ final class Desk {
             address(words, update.getAppId(), update.getPartitionIndex(), update.getServer());
         } else if (reply instanceof ReadResponse read) {
             words.put("error", read.getError() + "");
-            words.put("value", Words.text(read.getValue().bytes()));
+            words.put("value", TableNotation.text(read.getValue().bytes()));
             address(words, read.getAppId(), read.getPartitionIndex(), read.getServer());
         } else if (reply instanceof TtlResponse ttl) {
             words.put("error", ttl.getError() + "");
@@ -486,14 +488,14 @@ final class Desk {
             words.put("error", cas.getError() + "");
             words.put("returned", cas.isCheckValueReturned() + "");
             words.put("exist", cas.isCheckValueExist() + "");
-            words.put("value", Words.text(cas.getCheckValue().bytes()));
+            words.put("value", TableNotation.text(cas.getCheckValue().bytes()));
             words.put("decree", cas.getDecree() + "");
             address(words, cas.getAppId(), cas.getPartitionIndex(), cas.getServer());
         } else if (reply instanceof CheckAndMutateResponse cam) {
             words.put("error", cam.getError() + "");
             words.put("returned", cam.isCheckValueReturned() + "");
             words.put("exist", cam.isCheckValueExist() + "");
-            words.put("value", Words.text(cam.getCheckValue().bytes()));
+            words.put("value", TableNotation.text(cam.getCheckValue().bytes()));
             words.put("decree", cam.getDecree() + "");
             address(words, cam.getAppId(), cam.getPartitionIndex(), cam.getServer());
         } else if (reply instanceof MultiGetResponse found) {
@@ -501,13 +503,13 @@ final class Desk {
             rows(
                     words,
                     found.getKvs().stream()
-                            .map(row -> Words.text(row.getKey().bytes()) + ":"
-                                    + Words.text(row.getValue().bytes()))
+                            .map(row -> TableNotation.text(row.getKey().bytes()) + ":"
+                                    + TableNotation.text(row.getValue().bytes()))
                             .toList());
             address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
         } else if (reply instanceof BatchGetResponse found) {
             words.put("error", found.getError() + "");
-            rows(words, found.getData().stream().map(Desk::text).toList());
+            rows(words, found.getData().stream().map(CaseExecutor::text).toList());
             address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
         } else if (reply instanceof ScanResponse scan) {
             describe(scan, words);
@@ -530,23 +532,23 @@ final class Desk {
             contextBefore = lastContext;
             lastContext = context;
         }
-        rows(words, scan.getKvs().stream().map(Desk::text).toList());
+        rows(words, scan.getKvs().stream().map(CaseExecutor::text).toList());
         address(words, scan.getAppId(), scan.getPartitionIndex(), scan.getServer());
     }
 
     private static String text(FullData row) {
-        return Words.text(row.getHashKey().bytes()) + ":"
-                + Words.text(row.getSortKey().bytes()) + ":"
-                + Words.text(row.getValue().bytes());
+        return TableNotation.text(row.getHashKey().bytes()) + ":"
+                + TableNotation.text(row.getSortKey().bytes()) + ":"
+                + TableNotation.text(row.getValue().bytes());
     }
 
     private static String text(KeyValue row) {
         byte[] key = row.getKey().bytes();
         int length = ((key[0] & 0xff) << 8) | (key[1] & 0xff);
         String expiry = row.isSetExpireTsSeconds() ? "@" + Integer.toUnsignedString(row.getExpireTsSeconds()) : "";
-        return Words.text(Arrays.copyOfRange(key, 2, 2 + length)) + ":"
-                + Words.text(Arrays.copyOfRange(key, 2 + length, key.length)) + ":"
-                + Words.text(row.getValue().bytes()) + expiry;
+        return TableNotation.text(Arrays.copyOfRange(key, 2, 2 + length)) + ":"
+                + TableNotation.text(Arrays.copyOfRange(key, 2 + length, key.length)) + ":"
+                + TableNotation.text(row.getValue().bytes()) + expiry;
     }
 
     private static void rows(Map<String, String> words, List<String> rows) {

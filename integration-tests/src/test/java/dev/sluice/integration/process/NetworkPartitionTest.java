@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * of rounds, and {@code -Dsluice.seed=…} repeats the random choices.
  */
 @Tag("long")
-final class CutMachinesTest {
+final class NetworkPartitionTest {
     private static final int MACHINES = 3;
     private static final int PARTITIONS = 6;
     private static final int ROUNDS = Integer.getInteger("sluice.machines.rounds", 3);
@@ -59,14 +59,14 @@ final class CutMachinesTest {
 
     @Test
     void clientsOnBothSidesOfACutAgreeOnWhatWasWritten() throws Exception {
-        String obstacle = Machines.obstacle();
+        String obstacle = NetworkNamespaces.obstacle();
         assumeTrue(obstacle.isEmpty(), obstacle);
         long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
         System.out.println("seed = " + seed);
         Random random = new Random(seed);
-        try (Machines machines = Machines.start(MACHINES);
+        try (NetworkNamespaces machines = NetworkNamespaces.start(MACHINES);
                 OneboxProcesses servers =
-                        OneboxProcesses.start(layout(machines), QuickStart.JVM_OPTIONS, machines::within);
+                        OneboxProcesses.start(layout(machines), FastStartupJvmOptions.JVM_OPTIONS, machines::within);
                 Clients clients = new Clients(machines, seed)) {
             List<Integer> turns = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
@@ -125,7 +125,7 @@ final class CutMachinesTest {
         return history;
     }
 
-    private OneboxLayout layout(Machines machines) {
+    private OneboxLayout layout(NetworkNamespaces machines) {
         // The minimum grace period makes a server that serves past its lease easiest to catch.
         return new OneboxLayout(
                 directory.resolve("cluster"),
@@ -136,7 +136,7 @@ final class CutMachinesTest {
                         "meta_server.node_grace_ms", Long.toString(LEASE_MS + LEASE_MS / 100)));
     }
 
-    private static List<HostPort> servers(Machines machines, int port) {
+    private static List<HostPort> servers(NetworkNamespaces machines, int port) {
         return IntStream.range(0, MACHINES)
                 .mapToObj(machine -> new HostPort(machines.address(machine), port))
                 .toList();
@@ -146,45 +146,46 @@ final class CutMachinesTest {
     private enum Trouble {
         CUT_OFF {
             @Override
-            void begin(Machines machines, OneboxProcesses servers, int machine) throws IOException {
+            void begin(NetworkNamespaces machines, OneboxProcesses servers, int machine) throws IOException {
                 machines.unplug(machine);
             }
 
             @Override
-            void end(Machines machines, OneboxProcesses servers, int machine) throws IOException {
+            void end(NetworkNamespaces machines, OneboxProcesses servers, int machine) throws IOException {
                 machines.plug(machine);
             }
         },
         STOPPED {
             @Override
-            void begin(Machines machines, OneboxProcesses servers, int machine)
+            void begin(NetworkNamespaces machines, OneboxProcesses servers, int machine)
                     throws IOException, InterruptedException {
                 signal("-STOP", servers.metaServerPid(machine), servers.replicaServerPid(machine));
             }
 
             @Override
-            void end(Machines machines, OneboxProcesses servers, int machine) throws IOException, InterruptedException {
+            void end(NetworkNamespaces machines, OneboxProcesses servers, int machine)
+                    throws IOException, InterruptedException {
                 signal("-CONT", servers.metaServerPid(machine), servers.replicaServerPid(machine));
             }
         },
         KILLED {
             @Override
-            void begin(Machines machines, OneboxProcesses servers, int machine) throws InterruptedException {
+            void begin(NetworkNamespaces machines, OneboxProcesses servers, int machine) throws InterruptedException {
                 servers.killMetaServer(machine);
                 servers.killReplicaServer(machine);
             }
 
             @Override
-            void end(Machines machines, OneboxProcesses servers, int machine) throws IOException {
+            void end(NetworkNamespaces machines, OneboxProcesses servers, int machine) throws IOException {
                 servers.startMetaServer(machine);
                 servers.startReplicaServer(machine);
             }
         };
 
-        abstract void begin(Machines machines, OneboxProcesses servers, int machine)
+        abstract void begin(NetworkNamespaces machines, OneboxProcesses servers, int machine)
                 throws IOException, InterruptedException;
 
-        abstract void end(Machines machines, OneboxProcesses servers, int machine)
+        abstract void end(NetworkNamespaces machines, OneboxProcesses servers, int machine)
                 throws IOException, InterruptedException;
 
         private static void signal(String name, long... pids) throws IOException, InterruptedException {
@@ -203,7 +204,7 @@ final class CutMachinesTest {
         private final List<CompletableFuture<Void>> read = new ArrayList<>();
         private final List<AtomicInteger> writes = new ArrayList<>();
 
-        private Clients(Machines machines, long seed) throws IOException {
+        private Clients(NetworkNamespaces machines, long seed) throws IOException {
             try {
                 for (int machine = 0; machine < MACHINES; machine++) {
                     start(machines, machine, seed);
@@ -216,7 +217,7 @@ final class CutMachinesTest {
             }
         }
 
-        private void start(Machines machines, int machine, long seed) throws IOException {
+        private void start(NetworkNamespaces machines, int machine, long seed) throws IOException {
             List<String> command = new ArrayList<>(machines.within(machine));
             command.addAll(List.of(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -5,9 +5,9 @@ import dev.sluice.meta.journal.testing.InMemoryJournalGroup;
 import dev.sluice.replica.engine.EngineFactory;
 
 /** Hooks for injecting bugs into the cluster, to test that the checks detect them. */
-interface Sabotage {
+interface BugInjection {
     /** Injects no bug. */
-    Sabotage NONE = new Sabotage() {};
+    BugInjection NONE = new BugInjection() {};
 
     /** Wraps a replica server's RPC handlers. */
     default RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {

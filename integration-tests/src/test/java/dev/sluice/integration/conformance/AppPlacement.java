@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Objects;
 
 /** A snapshot of an app's partition placement, as reported by the meta server. */
-record AppPlace(int appId, List<PartitionConfiguration> partitions) implements Desk.Place {
-    static AppPlace of(SluiceClient client, String app) {
+record AppPlacement(int appId, List<PartitionConfiguration> partitions) implements CaseExecutor.Place {
+    static AppPlacement of(SluiceClient client, String app) {
         QueryConfigResponse routing = client.admin().queryConfig(app);
-        return new AppPlace(
+        return new AppPlacement(
                 routing.getAppId(),
                 routing.getPartitions().stream()
                         .sorted(Comparator.comparing(each -> Wire.gpid(each.getPid())))

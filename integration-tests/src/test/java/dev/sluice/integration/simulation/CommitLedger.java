@@ -22,7 +22,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Records each committed mutation as the first replica applies it, and checks that all other replicas apply the same. */
-final class Ledger {
+final class CommitLedger {
     private final Map<Gpid, Committed> partitions = new TreeMap<>();
     private final Function<Publish, List<RowChange>> loads;
     /** At which decree each epoch ended, by partition. */
@@ -47,7 +47,7 @@ final class Ledger {
     }
 
     /** @param loads returns the rows that a publish adds */
-    Ledger(Function<Publish, List<RowChange>> loads) {
+    CommitLedger(Function<Publish, List<RowChange>> loads) {
         this.loads = loads;
     }
 
@@ -190,7 +190,7 @@ final class Ledger {
     /** Fails unless an engine's snapshot matches the reference model at the decree, ignoring expired rows. */
     void requireReplayed(Gpid gpid, String who, long decree, EngineSnapshot snapshot) {
         NavigableMap<byte[], byte[]> expected = replay(gpid, decree);
-        expected.values().removeIf(Ledger::hasExpired);
+        expected.values().removeIf(CommitLedger::hasExpired);
         int found = 0;
         try (EngineSnapshot.Cursor cursor = snapshot.cursor()) {
             for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {

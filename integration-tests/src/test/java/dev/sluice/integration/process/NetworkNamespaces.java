@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
  * <p>Each namespace is kept alive by a holder process that exits when its standard input closes, so nothing is left behind even if this
  * process is killed.
  */
-final class Machines implements AutoCloseable {
+final class NetworkNamespaces implements AutoCloseable {
     private static final Path HOST = Path.of("/proc/self/ns/net");
     private static final long COMMAND_S_MAX = 20;
 
     /** The first process holds the switch's namespace, and the others those of the machines. */
     private final List<Process> holders = new ArrayList<>();
 
-    private Machines() {}
+    private NetworkNamespaces() {}
 
     /** Returns why namespaces cannot be created on this host, or an empty string if they can. */
     static String obstacle() {
-        try (Machines probe = start(1)) {
+        try (NetworkNamespaces probe = start(1)) {
             probe.unplug(0);
             return "";
         } catch (IOException e) {
@@ -37,8 +37,8 @@ final class Machines implements AutoCloseable {
     }
 
     /** Starts {@code count} connected machines. */
-    static Machines start(int count) throws IOException {
-        Machines machines = new Machines();
+    static NetworkNamespaces start(int count) throws IOException {
+        NetworkNamespaces machines = new NetworkNamespaces();
         try {
             machines.hold();
             machines.in(0, "ip", "link", "add", "switch", "type", "bridge", "forward_delay", "0", "stp_state", "0");
