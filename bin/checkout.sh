@@ -9,7 +9,7 @@ prepare_machines() {
     (install_first_of iproute2) || true
   fi
   unshare --net ip link >/dev/null 2>&1 ||
-    say "CutMachinesTest will not run: it needs network namespaces, so root and iproute2"
+    say "NetworkPartitionTest will not run: it needs network namespaces, so root and iproute2"
 }
 
 # One test looks at the web page in a real browser.

@@ -91,7 +91,7 @@ public final class ReplicaDirectory {
         return path.resolve("save");
     }
 
-    /** See {@code UpkeepProgress}. */
+    /** See {@code MaintenanceProgress}. */
     public Path upkeep() {
         return path.resolve("upkeep.json");
     }
