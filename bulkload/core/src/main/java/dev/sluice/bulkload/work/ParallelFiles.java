@@ -41,7 +41,7 @@ public final class ParallelFiles {
                         action.run(partition);
                     } catch (IOException e) {
                         failure.compareAndSet(null, e);
-                    } catch (RuntimeException e) {
+                    } catch (RuntimeException | Error e) {
                         failure.compareAndSet(null, new IOException(e));
                     }
                 }
