@@ -15,6 +15,7 @@ import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,14 @@ final class LoadStartCheck {
                     ErrorCode.ERR_INVALID_STATE,
                     "the restore of app '" + app.name()
                             + "' has not finished, so there is nothing to roll back to: run restore_app again, or drop the app");
+        }
+        // Any successful load would open the app to clients, without the rows of its checkpoint.
+        if (RestoreEnvs.isUnderWay(app.envs())
+                && (last == null || last.phase().status() != BulkLoadStatus.BLS_SUCCEED)) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_STATE,
+                    "the restore of app '" + app.name()
+                            + "' has not succeeded: run restore_app again, or drop the app");
         }
         if (mode == LoadMode.ROLLBACK && request.isDryRun()) {
             throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "a rollback has nothing to try: it fetches nothing");

@@ -56,6 +56,14 @@ class StartRefusalsTest {
     }
 
     @Test
+    void anAppWhoseRestoreFailed() {
+        assertRefused(
+                ErrorCode.ERR_INVALID_STATE,
+                "the restore of app 'orders' has not succeeded: run restore_app again, or drop the app",
+                () -> LoadStartCheck.of(withOrders(Map.of("restore.under_way", "true")), request("c")));
+    }
+
+    @Test
     void aModeThatIsUnknown() {
         assertRefused(
                 ErrorCode.ERR_INVALID_PARAMETERS,
