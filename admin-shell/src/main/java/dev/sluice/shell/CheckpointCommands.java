@@ -153,6 +153,10 @@ final class CheckpointCommands {
                     .add("speed", speed(status))
                     .add("started", session.time(status.startedAtMs()))
                     .add("ended", status.isEnded() ? session.time(status.endedAtMs()) : "-");
+            if (status.isEnded()) {
+                // Scripts wait for the state "complete" or "failed", so that field cannot tell a cancellation apart.
+                summary.add("outcome", status.isCanceled() ? "canceled" : state(status));
+            }
             if (!status.failure().isEmpty()) {
                 summary.add("why", status.failure());
             }

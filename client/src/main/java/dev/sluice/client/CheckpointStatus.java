@@ -17,6 +17,7 @@ import java.util.List;
  * @param secondsLeft the estimated remaining time; -1 if unknown
  * @param isPaused whether the checkpoint is paused
  * @param partitions the progress of each partition while running, by index
+ * @param isCanceled whether an operator canceled the checkpoint; always false with a meta leader of an earlier release
  */
 public record CheckpointStatus(
         String app,
@@ -31,9 +32,42 @@ public record CheckpointStatus(
         long bytesPerSecond,
         long secondsLeft,
         boolean isPaused,
-        List<Partition> partitions) {
+        List<Partition> partitions,
+        boolean isCanceled) {
     public CheckpointStatus {
         partitions = List.copyOf(partitions);
+    }
+
+    /** Creates the status of a checkpoint that was not canceled. */
+    public CheckpointStatus(
+            String app,
+            long epoch,
+            String place,
+            long startedAtMs,
+            long endedAtMs,
+            String failure,
+            long rows,
+            long rowsTotal,
+            long bytes,
+            long bytesPerSecond,
+            long secondsLeft,
+            boolean isPaused,
+            List<Partition> partitions) {
+        this(
+                app,
+                epoch,
+                place,
+                startedAtMs,
+                endedAtMs,
+                failure,
+                rows,
+                rowsTotal,
+                bytes,
+                bytesPerSecond,
+                secondsLeft,
+                isPaused,
+                partitions,
+                false);
     }
 
     /** Creates a status that is not paused and has no throughput or time estimate. */
@@ -118,6 +152,7 @@ public record CheckpointStatus(
                 item.getBytesPerSecond(),
                 item.isSetSecondsLeft() ? item.getSecondsLeft() : -1,
                 item.isPaused(),
-                partitions);
+                partitions,
+                item.isCanceled());
     }
 }

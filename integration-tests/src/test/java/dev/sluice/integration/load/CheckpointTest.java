@@ -608,6 +608,7 @@ final class CheckpointTest {
         assertThatThrownBy(() -> checkpoints().start(app, backups.toString())).hasMessageContaining("being written");
         checkpoints().cancel(app);
         assertThat(awaitEnd().failure()).isEqualTo("canceled by an operator");
+        assertThat(awaitEnd().isCanceled()).isTrue();
         await().atMost(30, TimeUnit.SECONDS).until(() -> filesIn(backups) == 0);
         assertThatThrownBy(() -> checkpoints().restore(copy, CheckpointSource.newest(backups.toString())))
                 .hasMessageContaining("no checkpoint, there is none that is complete");
