@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.ClientException;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
@@ -122,6 +123,9 @@ final class ScrubCommand extends SessionCommand {
             JSON.readTree(session.admin().remoteCommand(server, "replica.scrub", List.of(action, appId)))
                     .forEach(each -> answers.put(each.path("gpid").asText(), each));
         } catch (ClientException e) {
+            if (e.error() == ErrorCode.ERR_ACL_DENY) {
+                throw e;
+            }
             missing = String.valueOf(e.getMessage());
         } catch (JsonProcessingException e) {
             missing = "the server does not know the command replica.scrub: upgrade it";

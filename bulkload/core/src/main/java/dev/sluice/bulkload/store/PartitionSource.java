@@ -48,7 +48,18 @@ public record PartitionSource(BlockStore store, String partitionPath) {
 
     /** Reads the manifest. Throws if its digest differs from the digest pinned when the load started. */
     public Manifest readManifest(String pinnedDigest) throws SourceException {
-        Manifest manifest = findManifest(pinnedDigest).release();
+        Manifest manifest;
+        try {
+            manifest = findManifest(pinnedDigest).release();
+        } catch (SourceException e) {
+            if (e.getCause() instanceof BlockStoreException cause
+                    && cause.kind() == BlockStoreException.Kind.NOT_FOUND) {
+                String reason =
+                        e.reason() + "; it was deleted, or this server does not share the directory with the others";
+                throw new SourceException(e.file(), reason, e.code(), e.remedy(), cause);
+            }
+            throw e;
+        }
         String digest = manifest.digest();
         if (!digest.equals(pinnedDigest)) {
             throw SourceException.damaged(
