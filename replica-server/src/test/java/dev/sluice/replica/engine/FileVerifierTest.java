@@ -123,8 +123,14 @@ class FileVerifierTest {
     void corruptionThatABackgroundCompactionFindsIsReported() throws IOException {
         flip(largest(".sst"));
         assertThat(engine.findBackgroundDamage()).isEmpty();
-        for (int files = 1; files < RocksSettings.LEVEL0_COMPACTION_FILES; files++) {
+        for (int files = 2; files < RocksSettings.LEVEL0_COMPACTION_FILES; files++) {
             writeAndFlush();
+        }
+        try {
+            writeAndFlush();
+        } catch (EngineException e) {
+            // This flush starts the compaction, which may fail before the flush returns.
+            assertThat(e.kind()).isEqualTo(EngineException.Kind.DAMAGE);
         }
         await().until(() -> engine.findBackgroundDamage().isPresent());
     }
