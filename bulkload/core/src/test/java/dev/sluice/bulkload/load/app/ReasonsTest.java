@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
     private static final String FILE = "reasons.txt";
     private static final Path GUIDE = Path.of("../../docs/bulk-load.md");
-    private static final String GUIDE_CHAPTER = "## When it does not go on";
+    private static final String GUIDE_CHAPTER = "## Troubleshooting a slow or stalled load";
     private static final Ballot BALLOT = new Ballot(1);
     private static final HostPort N1 = new HostPort("10.0.0.1", 34801);
     private static final HostPort N2 = new HostPort("10.0.0.2", 34801);
