@@ -176,6 +176,10 @@ final class BrokenClusterTest {
                 cluster.network().block(other, one);
             }
         }
+        if (withLeader) {
+            // Otherwise all clients keep the old routing, and none writes to the new primary.
+            cluster.network().block(Workload.SELF, meta.address());
+        }
         cluster.world().time().schedule(apartMs, cluster.network()::heal);
     }
 

@@ -46,7 +46,7 @@ final class Workload {
     private static final int COUNTERS = 2;
     static final int PATIENCE_MS = 4_000;
     private static final int TIMEOUT_MS = 700;
-    private static final HostPort SELF = new HostPort("10.0.9.1", 5000);
+    static final HostPort SELF = new HostPort("10.0.9.1", 5000);
     private static final int NOT_FOUND = 1;
     private static final int CHECK_FAILED = 13;
     /** Clients rarely refresh their routing, so it is often stale. */

@@ -143,7 +143,7 @@ public final class InMemoryJournalGroup {
         return true;
     }
 
-    /** Injects a bug: every member that believes that it leads claims a valid lease. */
+    /** Injects a bug: every member that believes that it leads claims a valid lease, and an isolated leader notices as late as possible. */
     public void believeEveryLeader() {
         leaseIsChecked = false;
     }
@@ -240,7 +240,7 @@ public final class InMemoryJournalGroup {
         long longestMs = hears ? options.electionMs() : ELECTIONS_UNTIL_ALONE * options.electionMs();
         long laterMs = hears && chance.nextInt(3) > 0 ? 0 : chance.nextInt((int) longestMs);
         old.lost = () -> old.loseLeadership(lost);
-        time.schedule(laterMs, old::hearOfLoss);
+        time.schedule(leaseIsChecked || hears ? laterMs : longestMs, old::hearOfLoss);
     }
 
     private List<InFlight> keepSomeInFlight() {
