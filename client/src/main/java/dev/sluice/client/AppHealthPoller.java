@@ -11,18 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Polls an app's configuration until every partition has all its replicas. */
-final class AppHealthPoller implements RetryScheduler.Paused {
+final class AppHealthPoller implements Pauses.Paused {
     private static final long INTERVAL_MS = 50;
 
     private final AsyncAdminClient admin;
     private final EventLoop loop;
-    private final RetryScheduler pauses;
+    private final Pauses pauses;
     private final String app;
     private final int timeoutMs;
     private final long deadlineMs;
     private final CompletableFuture<Void> healthy = new CompletableFuture<>();
 
-    AppHealthPoller(AsyncAdminClient admin, EventLoop loop, RetryScheduler pauses, String app, int timeoutMs) {
+    AppHealthPoller(AsyncAdminClient admin, EventLoop loop, Pauses pauses, String app, int timeoutMs) {
         this.admin = admin;
         this.loop = loop;
         this.pauses = pauses;

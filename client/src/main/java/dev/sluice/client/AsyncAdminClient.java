@@ -111,9 +111,9 @@ public final class AsyncAdminClient {
 
     private final AdminCalls calls;
     private final EventLoop loop;
-    private final RetryScheduler pauses;
+    private final Pauses pauses;
 
-    AsyncAdminClient(AdminCalls calls, EventLoop loop, RetryScheduler pauses) {
+    AsyncAdminClient(AdminCalls calls, EventLoop loop, Pauses pauses) {
         this.calls = calls;
         this.loop = loop;
         this.pauses = pauses;

@@ -21,10 +21,10 @@ import java.util.function.Supplier;
 final class BatchGet {
     private static final int KEYS_PER_REQUEST_MAX = 1000;
 
-    private final TableCalls calls;
+    private final Calls calls;
     private final List<RowKey> keys;
 
-    BatchGet(TableCalls calls, List<RowKey> keys) {
+    BatchGet(Calls calls, List<RowKey> keys) {
         this.calls = calls;
         this.keys = List.copyOf(keys);
     }
@@ -58,7 +58,7 @@ final class BatchGet {
         Supplier<String> what = () -> "batch_get of " + some.size() + " rows, the first of which is "
                 + calls.described(first.hashKey(), first.sortKey());
         return calls.read(DataRpcs.BATCH_GET, request, target, what).thenApply(reply -> {
-            TableCalls.expectOk(what, reply.getError(), reply.getServer());
+            Calls.expectOk(what, reply.getError(), reply.getServer());
             return reply;
         });
     }

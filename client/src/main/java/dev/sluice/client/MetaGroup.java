@@ -39,13 +39,13 @@ final class MetaGroup {
 
     private final RpcClient rpc;
     private final EventLoop loop;
-    private final RetryScheduler pauses;
+    private final Pauses pauses;
     private final ClientOptions options;
     private volatile List<HostPort> servers;
     private volatile long learnedMs;
     private volatile HostPort leader;
 
-    MetaGroup(List<HostPort> servers, RpcClient rpc, EventLoop loop, RetryScheduler pauses, ClientOptions options) {
+    MetaGroup(List<HostPort> servers, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
         if (servers.isEmpty()) {
             throw new IllegalArgumentException("the list of meta servers is empty: expected host:port,...");
         }
@@ -84,7 +84,7 @@ final class MetaGroup {
                         found -> new Call<>(what, code, request, errorOf, false, options.adminTimeoutMs()).start());
     }
 
-    private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements RetryScheduler.Paused {
+    private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
         private final String what;
         private final Rpc<Q, R> code;
         private final Q request;

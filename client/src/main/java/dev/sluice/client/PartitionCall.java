@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * One request to a partition, retried until it succeeds, fails permanently or times out. While an attempt of an idempotent request gets no
  * reply, the routing table is refreshed; if the primary has moved, the next attempt goes there immediately.
  */
-final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements RetryScheduler.Paused {
+final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
     /** The state shared by all calls of one table. */
     record Context(
             Routing routing,
             RpcClient rpc,
             EventLoop loop,
-            RetryScheduler pauses,
+            Pauses pauses,
             ClientOptions options,
             @Nullable EpochReads epoch) {
         Context withTimeoutMs(int timeoutMs) {

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Removes the rows that a scan of one hash key returns. Each batch is removed before the next is read. */
 final class RangeRemoval {
-    private final TableCalls calls;
+    private final Calls calls;
     private final byte[] hashKey;
     private final ScanCursor cursor;
     private long removed;
 
-    RangeRemoval(TableCalls calls, byte[] hashKey, ScanCursor cursor) {
+    RangeRemoval(Calls calls, byte[] hashKey, ScanCursor cursor) {
         this.calls = calls;
         this.hashKey = hashKey;
         this.cursor = cursor;
@@ -40,7 +40,7 @@ final class RangeRemoval {
                         .toList());
         return calls.write(DataRpcs.MULTI_REMOVE, request, PartitionTarget.ofHashKey(hashKey), this::described)
                 .thenCompose(reply -> {
-                    TableCalls.expectOk(this::described, reply.getError(), reply.getServer());
+                    Calls.expectOk(this::described, reply.getError(), reply.getServer());
                     removed += rows.size();
                     return goOn();
                 });

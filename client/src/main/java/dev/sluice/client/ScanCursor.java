@@ -20,7 +20,7 @@ final class ScanCursor {
     /** The maximum number of consecutive lost scan contexts without progress. */
     private static final int LOSSES_MAX = 10;
 
-    private final TableCalls calls;
+    private final Calls calls;
     private final PartitionTarget target;
     private final String what;
     private final GetScannerRequest opening;
@@ -33,7 +33,7 @@ final class ScanCursor {
      * @param opening the request that opens the scan; owned by this cursor, which advances its start key
      * @param what describes the scan in error messages
      */
-    ScanCursor(TableCalls calls, PartitionTarget target, GetScannerRequest opening, String what) {
+    ScanCursor(Calls calls, PartitionTarget target, GetScannerRequest opening, String what) {
         this.calls = calls;
         this.target = target;
         this.opening = opening;
@@ -60,7 +60,7 @@ final class ScanCursor {
                 counted = 0; // start over: a count reply has no position to resume from
                 return count();
             }
-            TableCalls.expectOk(this::described, reply.getError(), reply.getServer());
+            Calls.expectOk(this::described, reply.getError(), reply.getServer());
             counted += reply.isSetKvCount() ? reply.getKvCount() : reply.getKvsSize();
             remember(reply);
             return finished ? CompletableFuture.completedFuture(counted) : count();
@@ -87,7 +87,7 @@ final class ScanCursor {
         }
         boolean cut = reply.getError() == StorageStatus.INCOMPLETE;
         if (!cut) {
-            TableCalls.expectOk(this::described, reply.getError(), reply.getServer());
+            Calls.expectOk(this::described, reply.getError(), reply.getServer());
         }
         List<KeyValue> rows = reply.getKvs();
         if (!rows.isEmpty()) {

@@ -23,7 +23,7 @@ public final class SluiceClient implements AutoCloseable {
     private final EventLoop loop;
     private final ClientOptions options;
     private final MetaGroup metas;
-    private final RetryScheduler pauses;
+    private final Pauses pauses;
     private final Runnable onClose;
     private final Map<String, Table> tables = new ConcurrentHashMap<>();
 
@@ -44,7 +44,7 @@ public final class SluiceClient implements AutoCloseable {
         this.rpc = rpc;
         this.loop = loop;
         this.options = options;
-        this.pauses = new RetryScheduler(loop);
+        this.pauses = new Pauses(loop);
         this.metas = new MetaGroup(metaServers, rpc, loop, pauses, options);
         this.onClose = onClose;
     }
@@ -80,7 +80,7 @@ public final class SluiceClient implements AutoCloseable {
     public Table table(String name) {
         return tables.computeIfAbsent(
                 name,
-                key -> new Table(new TableCalls(
+                key -> new Table(new Calls(
                         key, new PartitionCall.Context(new Routing(key, metas), rpc, loop, pauses, options, null))));
     }
 

@@ -48,9 +48,9 @@ public final class Table {
     private static final int KEEP_TTL = 0;
     private static final int CLEAR_TTL = -1;
 
-    private final TableCalls calls;
+    private final Calls calls;
 
-    Table(TableCalls calls) {
+    Table(Calls calls) {
         this.calls = calls;
     }
 
@@ -90,7 +90,7 @@ public final class Table {
                 .setExpireTsSeconds(calls.expireTs(ttlSeconds));
         Supplier<String> what = () -> "put of " + calls.described(hashKey, sortKey);
         return calls.write(DataRpcs.PUT, request, PartitionTarget.ofStoredKey(key), what)
-                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
+                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /** Returns the row's value, or empty if the row does not exist. */
@@ -102,7 +102,7 @@ public final class Table {
                     if (reply.getError() == StorageStatus.NOT_FOUND) {
                         return Optional.empty();
                     }
-                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
+                    Calls.expectOk(what, reply.getError(), reply.getServer());
                     return Optional.of(reply.getValue().bytes());
                 });
     }
@@ -112,7 +112,7 @@ public final class Table {
         byte[] key = StoredKey.of(hashKey, sortKey);
         Supplier<String> what = () -> "remove of " + calls.described(hashKey, sortKey);
         return calls.write(DataRpcs.REMOVE, Blob.of(key), PartitionTarget.ofStoredKey(key), what)
-                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
+                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /** Returns the row's remaining time to live, or empty if the row does not exist. */
@@ -124,7 +124,7 @@ public final class Table {
                     if (reply.getError() == StorageStatus.NOT_FOUND) {
                         return Optional.empty();
                     }
-                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
+                    Calls.expectOk(what, reply.getError(), reply.getServer());
                     return Optional.of(new Ttl(reply.getTtlSeconds()));
                 });
     }
@@ -152,7 +152,7 @@ public final class Table {
         Supplier<String> what = () -> "incr by " + increment + " of " + calls.described(hashKey, sortKey);
         return calls.writeOnce(DataRpcs.INCR, request, PartitionTarget.ofStoredKey(key), what)
                 .thenApply(reply -> {
-                    TableCalls.expectOk(what, reply.getError(), reply.getServer());
+                    Calls.expectOk(what, reply.getError(), reply.getServer());
                     return reply.getNewValue();
                 });
     }
@@ -235,7 +235,7 @@ public final class Table {
                 .setExpireTsSeconds(calls.expireTs(ttlSeconds));
         Supplier<String> what = () -> "multi_put of " + cells.size() + " rows to " + calls.described(hashKey);
         CompletableFuture<UpdateResponse> reply = calls.write(DataRpcs.MULTI_PUT, request, target, what);
-        return reply.thenAccept(done -> TableCalls.expectOk(what, done.getError(), done.getServer()));
+        return reply.thenAccept(done -> Calls.expectOk(what, done.getError(), done.getServer()));
     }
 
     /**
@@ -252,7 +252,7 @@ public final class Table {
                 .setSortKeys(sortKeys.stream().map(Blob::of).toList());
         Supplier<String> what = () -> "multi_remove of " + sortKeys.size() + " rows from " + calls.described(hashKey);
         return calls.write(DataRpcs.MULTI_REMOVE, request, target, what)
-                .thenAccept(reply -> TableCalls.expectOk(what, reply.getError(), reply.getServer()));
+                .thenAccept(reply -> Calls.expectOk(what, reply.getError(), reply.getServer()));
     }
 
     /**
@@ -300,7 +300,7 @@ public final class Table {
         CompletableFuture<CountResponse> reply =
                 calls.read(DataRpcs.SORTKEY_COUNT, Blob.of(hashKey), PartitionTarget.ofHashKey(hashKey), what);
         return reply.thenApply(done -> {
-            TableCalls.expectOk(what, done.getError(), done.getServer());
+            Calls.expectOk(what, done.getError(), done.getServer());
             if (done.getCount() < 0) {
                 throw new ClientException(
                         ErrorCode.ERR_TIMEOUT, what.get() + ": the server's time limit was too short");
@@ -416,7 +416,7 @@ public final class Table {
                 .thenApply(done -> {
                     boolean complete = done.getError() != StorageStatus.INCOMPLETE;
                     if (complete) {
-                        TableCalls.expectOk(what, done.getError(), done.getServer());
+                        Calls.expectOk(what, done.getError(), done.getServer());
                     }
                     List<Cell> cells = done.getKvs().stream()
                             .map(kv ->
@@ -484,7 +484,7 @@ public final class Table {
             Supplier<String> what, int error, String server, boolean hasValue, Blob checkValue) {
         boolean passed = error != StorageStatus.TRY_AGAIN;
         if (passed) {
-            TableCalls.expectOk(what, error, server);
+            Calls.expectOk(what, error, server);
         }
         return new CheckResult(passed, hasValue ? Optional.of(checkValue.bytes()) : Optional.empty());
     }

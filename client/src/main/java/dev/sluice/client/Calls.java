@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
 /** Sends the requests of one table to its partitions with the right retry policy, and checks the status of replies. */
-final class TableCalls {
+final class Calls {
     private static final int FOREVER = 0;
     /** How long a one-way request may wait to be sent. */
     private static final int TELL_TIMEOUT_MS = 100;
@@ -18,7 +18,7 @@ final class TableCalls {
     private final String table;
     private final PartitionCall.Context context;
 
-    TableCalls(String table, PartitionCall.Context context) {
+    Calls(String table, PartitionCall.Context context) {
         this.table = table;
         this.context = context;
     }
@@ -27,12 +27,12 @@ final class TableCalls {
         return table;
     }
 
-    TableCalls withTimeoutMs(int timeoutMs) {
-        return new TableCalls(table, context.withTimeoutMs(timeoutMs));
+    Calls withTimeoutMs(int timeoutMs) {
+        return new Calls(table, context.withTimeoutMs(timeoutMs));
     }
 
-    TableCalls atEpoch(long epoch) {
-        return new TableCalls(table, context.at(new EpochReads(epoch)));
+    Calls atEpoch(long epoch) {
+        return new Calls(table, context.at(new EpochReads(epoch)));
     }
 
     private void requireNow(Supplier<String> what) {

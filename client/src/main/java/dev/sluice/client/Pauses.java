@@ -5,12 +5,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Schedules delayed retries, and fails those that are still waiting when the client closes. */
-final class RetryScheduler {
+final class Pauses {
     private final EventLoop loop;
     private final Set<Paused> paused = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    RetryScheduler(EventLoop loop) {
+    Pauses(EventLoop loop) {
         this.loop = loop;
     }
 
