@@ -137,6 +137,9 @@ final class MetaDamageTest {
             new LocalFileSystem().deleteTree(dataDirectory(wiped));
             processes.startMetaServer(wiped);
             awaitMembers("corrupt image of the leader");
+            // While the old configuration still counts, the leader's loss ends the quorum. Two commits outlast it.
+            createApp();
+            createApp();
 
             // No change commits without the member that was wiped.
             processes.killMetaServer(leader);
