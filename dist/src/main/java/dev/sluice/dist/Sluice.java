@@ -67,6 +67,9 @@ public final class Sluice {
         if (System.getProperty("picocli.trace") == null) {
             CommandLine.tracer().setLevel(CommandLine.TraceLevel.OFF);
         }
+        // Otherwise picocli looks for Groovy's and JDBC's classes, which opens every jar.
+        System.getProperties().putIfAbsent("picocli.disable.closures", "true");
+        System.getProperties().putIfAbsent("picocli.converters.excludes", "java.sql.*");
         System.exit(run(LazyCommandLine.of(Sluice.class, args), args));
     }
 

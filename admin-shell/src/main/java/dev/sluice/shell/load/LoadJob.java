@@ -76,9 +76,11 @@ final class LoadJob implements AutoCloseable {
             throws BuildException, SourceException, IOException, StoppedException {
         LoadStarter starting = new LoadStarter(cluster, settings, newApp, writer, first);
         starter = starting;
-        Optional<String> fingerprint = input.fingerprint();
+        // Usually there is no load to attach to, and the input is checksummed during the build.
+        Optional<String> fingerprint =
+                !settings.isDryRun() && starting.hasLoadToAttach(first) ? input.fingerprint() : Optional.empty();
         cluster.restartTimeout();
-        OwnLoad load = fingerprint.isEmpty() || settings.isDryRun()
+        OwnLoad load = fingerprint.isEmpty()
                 ? null
                 : starting.findStarted(cluster.target(), fingerprint.get()).orElse(null);
         if (load == null) {

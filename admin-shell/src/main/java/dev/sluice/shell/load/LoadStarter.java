@@ -52,7 +52,11 @@ final class LoadStarter {
         return mayHaveStarted;
     }
 
-    /** A load that was reported before this run began does not count, nor does one that another load or a rollback has followed. */
+    /** Whether an earlier or concurrent run has a load that this run would attach to if the input were the same. */
+    boolean hasLoadToAttach(QueryLoadTargetResponse target) throws IOException {
+        return findUnreported(target, runs.starts()).isPresent();
+    }
+
     Optional<OwnLoad> findStarted(QueryLoadTargetResponse target, String fingerprint) throws IOException {
         Map<String, StartRecord> starts = runs.starts();
         for (TargetLoad load : target.getLoads()) {
@@ -62,19 +66,26 @@ final class LoadStarter {
                 return ofThisRun;
             }
         }
-        OwnLoad same = OwnLoad.latestEffective(target)
-                .flatMap(load -> OwnLoad.of(target.getAppId(), load, starts))
-                .filter(own -> own.start().fingerprint().equals(fingerprint))
-                .orElse(null);
-        if (same == null
-                || (same.loadId() <= endedBefore
-                        && runs.read(same.run(), RunDirectory.Marker.REPORTED, Long.class)
-                                .isPresent())) {
-            return Optional.empty();
+        Optional<OwnLoad> same = findUnreported(target, starts)
+                .filter(own -> own.start().fingerprint().equals(fingerprint));
+        if (same.isPresent()) {
+            terminal.say(
+                    "attaching to load " + same.get().loadId() + ", which another run has started for the same input");
+            mayHaveStarted = true;
         }
-        terminal.say("attaching to load " + same.loadId() + ", which another run has started for the same input");
-        mayHaveStarted = true;
-        return Optional.of(same);
+        return same;
+    }
+
+    /** A load that was reported before this run began does not count, nor does one that another load or a rollback has followed. */
+    private Optional<OwnLoad> findUnreported(QueryLoadTargetResponse target, Map<String, StartRecord> starts)
+            throws IOException {
+        Optional<OwnLoad> latest =
+                OwnLoad.latestEffective(target).flatMap(load -> OwnLoad.of(target.getAppId(), load, starts));
+        boolean isReported = latest.isPresent()
+                && latest.get().loadId() <= endedBefore
+                && runs.read(latest.get().run(), RunDirectory.Marker.REPORTED, Long.class)
+                        .isPresent();
+        return isReported ? Optional.empty() : latest;
     }
 
     OwnLoad start(LoadInput.Prepared prepared) throws SourceException, IOException, StoppedException {

@@ -17,6 +17,7 @@ record LoadWatch(PatientCluster cluster, LoadSettings settings, Terminal termina
 
     private static final long DOWNLOAD_PAUSE_MS_MIN = 100;
     private static final long PAUSE_MS_MIN = 15;
+    private static final int NEARLY_DONE_PERCENT = 99;
 
     /** A pause grows to this fraction of the time in the current status, so the end of a short step is seen promptly. */
     private static final int PAUSES_PER_STATUS = 10;
@@ -34,6 +35,7 @@ record LoadWatch(PatientCluster cluster, LoadSettings settings, Terminal termina
                 .followLoad(new OperationId(settings.app(), load.appId(), load.loadId()));
         RateMeter meter = new RateMeter();
         BulkLoadStatus seen = BulkLoadStatus.BLS_INVALID;
+        boolean wasTransferring = false;
         long seenSinceMs = 0;
         while (true) {
             LoadStatus status;
@@ -60,11 +62,14 @@ record LoadWatch(PatientCluster cluster, LoadSettings settings, Terminal termina
             LoadView view = new LoadView(status, meter);
             meter.record(terminal.elapsedMs(), view.percent());
             view.showOn(terminal.display());
-            if (status.status() != seen) {
+            boolean isTransferring =
+                    status.status() == BulkLoadStatus.BLS_DOWNLOADING && view.percent() < NEARLY_DONE_PERCENT;
+            if (status.status() != seen || isTransferring != wasTransferring) {
                 seen = status.status();
+                wasTransferring = isTransferring;
                 seenSinceMs = terminal.elapsedMs();
             }
-            long pauseMsMin = seen == BulkLoadStatus.BLS_DOWNLOADING ? DOWNLOAD_PAUSE_MS_MIN : PAUSE_MS_MIN;
+            long pauseMsMin = isTransferring ? DOWNLOAD_PAUSE_MS_MIN : PAUSE_MS_MIN;
             if (!cluster.pause(Math.max(pauseMsMin, (terminal.elapsedMs() - seenSinceMs) / PAUSES_PER_STATUS))) {
                 throw unfinished("load " + load.loadId() + " is still " + status.status() + " after --timeout"
                         + (status.hint().isEmpty() ? "" : " (" + status.hint() + ")"));

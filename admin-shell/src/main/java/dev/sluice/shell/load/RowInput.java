@@ -82,7 +82,7 @@ final class RowInput implements LoadInput {
                 + ", " + DisplayFormats.bytes(result.bytes()));
         arguments.printDetails(terminal.err(), result);
         InterruptibleCommand.warn(terminal.err(), rows.warnings(new SystemClock().wallMs()));
-        return writer.prepared(fingerprint.text(), partitions, result.rows(), result.bytes());
+        return writer.prepared(fingerprint().orElseGet(fingerprint::text), partitions, result.rows(), result.bytes());
     }
 
     @Override

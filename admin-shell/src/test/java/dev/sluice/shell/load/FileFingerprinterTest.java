@@ -61,6 +61,21 @@ final class FileFingerprinterTest {
         assertThatThrownBy(() -> fingerprint(List.of())).isInstanceOf(StoppedException.class);
     }
 
+    /** The build may have read either content, so no later run may take the load for its own. */
+    @Test
+    void aFileThatChangesDuringTheRunMatchesNoOtherRun() throws Exception {
+        Path file = Files.writeString(directory.resolve("rows.tsv"), "old");
+        String before = fingerprint(List.of(file));
+        try (FileFingerprinter running =
+                new FileFingerprinter(new Fingerprint(List.of()), List.of(file), Path::toString)) {
+            assertThat(running.await(terminal)).isEqualTo(before);
+
+            Files.writeString(file, "newer");
+
+            assertThat(running.await(terminal)).isNotIn(before, fingerprint(List.of(file)));
+        }
+    }
+
     private String fingerprint(List<Path> files) throws Exception {
         try (FileFingerprinter fingerprinter =
                 new FileFingerprinter(new Fingerprint(List.of()), files, Path::toString)) {

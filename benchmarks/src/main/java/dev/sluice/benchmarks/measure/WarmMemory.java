@@ -1,9 +1,11 @@
 package dev.sluice.benchmarks.measure;
 
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -25,6 +27,7 @@ public final class WarmMemory implements AutoCloseable {
     private static final long AHEAD_BYTES = 1L << 30;
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final Path MEMORY = Path.of("/proc/meminfo");
+    private static final int BEGINNING_BYTES = 128;
     private static final String FREE = "MemFree:";
 
     private final Path directory;
@@ -111,11 +114,17 @@ public final class WarmMemory implements AutoCloseable {
     }
 
     private static long freeBytes() throws IOException {
-        for (String line : Files.readAllLines(MEMORY)) {
-            if (line.startsWith(FREE)) {
-                return Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024;
-            }
+        // The line is the second one. Parsing the whole file this often would keep the JIT compiler busy during the
+        // measurement.
+        String text;
+        try (FileInputStream in = new FileInputStream(MEMORY.toFile())) {
+            text = new String(in.readNBytes(BEGINNING_BYTES), StandardCharsets.ISO_8859_1);
         }
-        throw new IOException(MEMORY + ": has no line " + FREE);
+        int from = text.indexOf(FREE);
+        int to = text.indexOf(" kB", from);
+        if (from < 0 || to < 0) {
+            throw new IOException(MEMORY + ": has no line " + FREE);
+        }
+        return Long.parseLong(text.substring(from + FREE.length(), to).trim()) * 1024;
     }
 }
