@@ -29,6 +29,14 @@ public interface LoadHooks extends AutoCloseable {
     /** True while no generation may be dropped: a rollback is pending, or the drop would flush a publish early. */
     boolean holdsGenerations();
 
+    /**
+     * Postpones work that no reader waits for, briefly and only while this node's primaries switch generations. Returns false if the caller
+     * must do the work now. A postponed task is dropped if the replica closes.
+     */
+    default boolean postponeForSwitch(Runnable task) {
+        return false;
+    }
+
     /** Id of the load staged here, 0 for none. A learner sends it to its primary. */
     long stagedLoadId();
 

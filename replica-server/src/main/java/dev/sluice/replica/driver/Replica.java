@@ -144,7 +144,11 @@ public final class Replica implements Applier.Listener {
         this.historyKeeper = new HistoryKeeper(services, slot, writes, keeper, this::reportChanged);
         this.storedEpochs =
                 new StoredEpochs(services, gpid, directory.epochs(), loop, slot, keeper, this::reportChanged);
-        this.epochs = new PartitionEpochs(slot, history, writes, keeper, storedEpochs::find, onEpoch);
+        this.epochs = new PartitionEpochs(slot, history, writes, keeper, storedEpochs::find, epoch -> {
+            if (!hooks.postponeForSwitch(() -> onEpoch.accept(epoch))) {
+                onEpoch.accept(epoch);
+            }
+        });
         this.learnResponder = new LearnResponder(
                 services,
                 gpid,
@@ -595,10 +599,11 @@ public final class Replica implements Applier.Listener {
         if (slot.engine().publishedLoadId() >= publish.loadId()) {
             return Applier.Readiness.APPLIED;
         }
-        if (hooks.isStaged(publish)) {
-            return Applier.Readiness.READY;
-        }
         Role role = keeper.role();
+        if (hooks.isStaged(publish)) {
+            boolean isPostponed = role.name() == RoleName.SECONDARY && hooks.postponeForSwitch(applier::applyQueued);
+            return isPostponed ? Applier.Readiness.WAIT : Applier.Readiness.READY;
+        }
         boolean alone = role.name() == RoleName.PRIMARY
                 && role.configuration().secondaries().isEmpty();
         return alone ? Applier.Readiness.WAIT : Applier.Readiness.IMPOSSIBLE;

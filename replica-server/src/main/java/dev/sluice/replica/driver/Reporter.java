@@ -68,12 +68,16 @@ public final class Reporter {
             return;
         }
         isQueued = true;
-        loop.execute(() -> {
-            isQueued = false;
-            if (!replica.isClosed()) {
-                onReport.accept(report());
-            }
-        });
+        if (!loads.postponeForSwitch(this::send)) {
+            loop.execute(this::send);
+        }
+    }
+
+    private void send() {
+        isQueued = false;
+        if (!replica.isClosed()) {
+            onReport.accept(report());
+        }
     }
 
     /** Builds a report of the current state. */

@@ -27,6 +27,8 @@ final class LoadFiles {
     private final StagedLoadStore disk;
 
     private @Nullable StagedSet staged;
+    /** Of the staged manifest. Computing it serializes the manifest, which is too slow for every check during a publish. */
+    private String digest = "";
 
     LoadFiles(LoadHost host, NodeLoads node) {
         this.host = host;
@@ -62,9 +64,10 @@ final class LoadFiles {
                         .restore(disk.staging(loadId).path(), disk.missingBytes(loadId));
             } else {
                 Manifest manifest = staged.manifest();
+                digest = manifest.digest();
                 found = MemberState.foundStaged(loadId, StagingAttempt.totals(manifest), newest.fullChecks());
                 StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(loadId));
-                node.relayServer().offer(host.gpid(), loadId, manifest.digest(), copy);
+                node.relayServer().offer(host.gpid(), loadId, digest, copy);
             }
             LOG.info("{}: found load {} on disk, {}", host.gpid(), loadId, found.message());
         } catch (IOException e) {
@@ -76,11 +79,11 @@ final class LoadFiles {
     /** Called when all files of a load are verified. */
     void onStaged(StagedSet set) {
         staged = set;
+        digest = set.manifest().digest();
     }
 
     boolean has(String manifestDigest) {
-        StagedSet set = staged;
-        return set != null && set.manifest().digest().equals(manifestDigest);
+        return staged != null && digest.equals(manifestDigest);
     }
 
     /** Returns the files that the engine ingests for the publish. */

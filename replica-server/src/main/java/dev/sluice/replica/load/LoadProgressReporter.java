@@ -29,6 +29,7 @@ final class LoadProgressReporter {
     private final LoadHost host;
     private final NodeLoads node;
     private final GroupDriver group;
+    private final SwitchPriority priority;
     private final Supplier<MemberLoad> load;
     private final UnaryOperator<MemberReport> amend;
     private final IntSupplier waitBefore;
@@ -40,6 +41,7 @@ final class LoadProgressReporter {
     private long aloneLoadId;
 
     private boolean planned;
+    private boolean isPostponed;
     private boolean closed;
 
     /**
@@ -53,6 +55,7 @@ final class LoadProgressReporter {
             LoadHost host,
             NodeLoads node,
             GroupDriver group,
+            SwitchPriority priority,
             Supplier<MemberLoad> load,
             UnaryOperator<MemberReport> amend,
             IntSupplier waitBefore,
@@ -60,6 +63,7 @@ final class LoadProgressReporter {
         this.host = host;
         this.node = node;
         this.group = group;
+        this.priority = priority;
         this.load = load;
         this.amend = amend;
         this.waitBefore = waitBefore;
@@ -115,8 +119,14 @@ final class LoadProgressReporter {
             }
         } else if (aloneLoadId != 0) {
             host.reportChanged();
-        } else {
-            reportToPrimary();
+        } else if (!isPostponed) {
+            isPostponed = priority.postpone(() -> {
+                isPostponed = false;
+                reportToPrimary();
+            });
+            if (!isPostponed) {
+                reportToPrimary();
+            }
         }
     }
 

@@ -48,6 +48,7 @@ final class MemberDriver implements LoadHooks {
     private final SlotRequest slot;
     private final LoadProgressReporter teller;
     private final PublishStaging staging;
+    private final SwitchPriority priority;
     private MemberLoad load;
     private @Nullable StagingAttempt work;
     private Ballot ballot = Ballot.NONE;
@@ -65,8 +66,9 @@ final class MemberDriver implements LoadHooks {
         this.slot = new SlotRequest(node.slots(), host.loop(), host.gpid().appId(), host.gpid() + "@" + host.self());
         this.load = MemberLoad.begin(files.find(), host);
         this.staging = new PublishStaging(host, node, this::stagedFiles, this::reportNow);
+        this.priority = new SwitchPriority(node.switches(), host.loop());
         this.teller = new LoadProgressReporter(
-                host, node, group, () -> load, staging::amend, slot::ahead, this::failIfNodeBlocksLoad);
+                host, node, group, priority, () -> load, staging::amend, slot::ahead, this::failIfNodeBlocksLoad);
         updateMetrics();
     }
 
@@ -88,6 +90,11 @@ final class MemberDriver implements LoadHooks {
     @Override
     public long stagedLoadId() {
         return load.stagedLoadId();
+    }
+
+    @Override
+    public boolean postponeForSwitch(Runnable task) {
+        return priority.postpone(task);
     }
 
     @Override
@@ -177,6 +184,7 @@ final class MemberDriver implements LoadHooks {
         node.relayServer().withdraw(host.gpid(), load.state().loadId());
         group.close();
         teller.close();
+        priority.close();
         staging.stop();
         StagingAttempt running = work;
         if (running != null) {
@@ -210,6 +218,9 @@ final class MemberDriver implements LoadHooks {
         }
         load = outcome.next();
         updateMetrics();
+        long switching = load.switchingLoadId();
+        priority.follow(
+                switching, switching != 0 && load.isToPublish() && host.view().isPrimary());
         boolean isStagingChanged = staging.follow(load.findOrderToStagePublish());
         outcome.effects().forEach(this::perform);
         if (!outcome.passed().isEmpty() || isStagingChanged) {

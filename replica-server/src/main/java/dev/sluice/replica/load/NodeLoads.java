@@ -59,6 +59,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     private final AtomicLong changes = new AtomicLong();
     private final LoadCounts counts = new LoadCounts();
     private final RunningLoads running;
+    private final NodeSwitches switches = new NodeSwitches();
     private final RelayFileServer relayServer = new RelayFileServer();
 
     /**
@@ -338,6 +339,10 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         if (ended != 0 && ended <= deaths.suspectLoadId() && !running.hasUnfinishedUpTo(deaths.suspectLoadId())) {
             forgetCrashes();
         }
+    }
+
+    NodeSwitches switches() {
+        return switches;
     }
 
     /** Called when a replica closes. */

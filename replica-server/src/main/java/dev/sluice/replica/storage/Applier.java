@@ -84,7 +84,7 @@ public final class Applier {
         READY,
         /** Already applied, so only the decree advances. */
         APPLIED,
-        /** The files are not staged, but no other replica has the data, so the publish waits for them. */
+        /** The publish is postponed, or waits for its files because no other replica has the data. */
         WAIT,
         /** The files are not staged, so the replica fails. */
         IMPOSSIBLE

@@ -132,6 +132,28 @@ final class MemberDriverTest {
     }
 
     @Test
+    void onlyAPrimaryThatHasYetToSwitchPostponesOtherWork() throws IOException {
+        Manifest manifest = stage(4);
+        host.role = RoleName.PRIMARY;
+        List<String> done = new ArrayList<>();
+        try (BlockStores stores = new BlockStores(List.of())) {
+            MemberDriver loads = new MemberDriver(host, node(stores));
+            loads.onDirective(toPublish(4));
+            assertThat(loads.postponeForSwitch(() -> done.add("merge"))).isFalse();
+
+            loads.onDirective(toPublish(4).setMode(LoadMode.REPLACE.getValue()));
+            assertThat(loads.postponeForSwitch(() -> done.add("report"))).isTrue();
+            time.runDue();
+            assertThat(done).isEmpty();
+
+            loads.onPublished(publish(manifest), 7);
+            time.runDue();
+            assertThat(done).containsExactly("report");
+            loads.close();
+        }
+    }
+
+    @Test
     void thePrimaryWaitsForItsPreparationEvenOnItsTurn() throws IOException {
         stage(4);
         host.role = RoleName.PRIMARY;

@@ -162,6 +162,15 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
                         .isPresent();
     }
 
+    /** Id of the load for which the partition is ordered to switch generations now; 0 for none. */
+    public long switchingLoadId() {
+        return order.filter(wanted -> wanted.goal() == LoadGoal.PUBLISH
+                        && wanted.isTurn()
+                        && (wanted.isReplace() || wanted.isRollback()))
+                .map(LoadOrder::loadId)
+                .orElse(0L);
+    }
+
     /** The order, while the files are staged and the engine has work that need not wait for the partition's turn. */
     public Optional<LoadOrder> findOrderToStagePublish() {
         return order.filter(wanted -> wanted.loadId() == stagedLoadId()
