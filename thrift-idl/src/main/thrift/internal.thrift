@@ -245,6 +245,7 @@ struct NodeReport {
     8: optional list<EndedEpoch> epochs;                 // since the last report
     9: optional bool disksFull;                          // no data directory accepts a new replica
     10: optional i64 freeReplicaSlots;                   // how many more replicas the open file limit allows; absent: unknown
+    11: optional i32 publishesMax;                       // concurrent ingests that leave a CPU for reads; absent: no limit
 }
 
 // Departure: this incarnation of the node has given up its lease, and never serves again. The leader answers by closing the stream.

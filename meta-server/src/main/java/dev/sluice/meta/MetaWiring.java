@@ -413,6 +413,12 @@ public record MetaWiring(
         }
 
         @Override
+        public int publishesMax(HostPort node) {
+            NodeRegistry known = registry.get();
+            return known == null ? Integer.MAX_VALUE : known.publishesMax(node);
+        }
+
+        @Override
         public OptionalLong freeBytes(HostPort node) {
             NodeRegistry known = registry.get();
             NodeRegistry.DiskSpace space = known == null ? new NodeRegistry.DiskSpace(0, 0) : known.diskSpace(node);

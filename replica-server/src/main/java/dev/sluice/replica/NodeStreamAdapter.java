@@ -12,18 +12,21 @@ import dev.sluice.wire.internal.ReplicaReport;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the replicas to the node stream: forwards directives to the replicas and reports to the meta leader. */
 final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     private final DataDirectories data;
     private final String rack;
+    private final IntSupplier publishesMax;
     private volatile @Nullable Replicas replicas;
     private volatile @Nullable NodeStream stream;
 
-    NodeStreamAdapter(DataDirectories data, String rack) {
+    NodeStreamAdapter(DataDirectories data, String rack, IntSupplier publishesMax) {
         this.data = data;
         this.rack = rack;
+        this.publishesMax = publishesMax;
     }
 
     void connect(Replicas replicasOfNode, NodeStream streamOfNode) {
@@ -99,6 +102,11 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     @Override
     public boolean areDisksFull() {
         return data.areAllFull();
+    }
+
+    @Override
+    public int publishesMax() {
+        return publishesMax.getAsInt();
     }
 
     @Override

@@ -152,7 +152,8 @@ public record ReplicaWiring(
                 },
                 settings(config));
         Lease lease = new Lease(world.clock());
-        NodeStreamAdapter node = new NodeStreamAdapter(world.disks(), config.get(ReplicaOptions.RACK));
+        NodeStreamAdapter node = new NodeStreamAdapter(
+                world.disks(), config.get(ReplicaOptions.RACK), world.throttle().budget()::processorsMax);
         Replicas replicas = new Replicas(
                 services,
                 world.control(),

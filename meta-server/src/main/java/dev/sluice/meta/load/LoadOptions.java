@@ -31,7 +31,8 @@ public record LoadOptions(String verify, int minReplicaCount, int tinyFilesMax, 
             .doc(
                     "Maximum number of partitions per replica server that ingest files at a publish concurrently, across all loads. "
                             + "It does not limit a replace, which ingests its files before. "
-                            + "A lower value delays writes less, but makes publishing take longer.")
+                            + "A lower value delays writes less, but makes publishing take longer. "
+                            + "While clients read, a server also limits itself to one less than its CPU count.")
             .mutable();
 
     /** How thoroughly files are verified before they count as staged. */

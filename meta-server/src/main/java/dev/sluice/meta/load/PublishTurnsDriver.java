@@ -82,7 +82,7 @@ final class PublishTurnsDriver {
                 loads(),
                 reportsOf,
                 nodes::isLive,
-                partitionsPerNodeMax.getAsInt(),
+                node -> Math.min(partitionsPerNodeMax.getAsInt(), nodes.publishesMax(node)),
                 leader.state().format(),
                 loop.nowMs());
         if (!changed.isEmpty()) {

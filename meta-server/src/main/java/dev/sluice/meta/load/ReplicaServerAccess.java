@@ -16,6 +16,11 @@ public interface ReplicaServerAccess {
     /** The free disk space that the node last reported; empty before its first report. */
     OptionalLong freeBytes(HostPort node);
 
+    /** The node's own limit of concurrent publishes, at least 1. */
+    default int publishesMax(HostPort node) {
+        return Integer.MAX_VALUE;
+    }
+
     /** Asks a primary for the size of its rows. Unlike the other methods, it may be called, and may complete, on any thread. */
     CompletableFuture<PartitionSizeReply> measure(HostPort primary, PartitionSizeRequest request);
 

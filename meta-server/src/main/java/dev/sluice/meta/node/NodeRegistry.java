@@ -183,6 +183,12 @@ public final class NodeRegistry implements StateListener {
                 : new DiskSpace(session.diskAvailableBytes, session.diskCapacityBytes);
     }
 
+    /** The number of concurrent ingests that the node last asked for, at least 1. */
+    public int publishesMax(HostPort node) {
+        NodeSession session = sessions.get(node);
+        return session == null ? Integer.MAX_VALUE : session.publishesMax;
+    }
+
     /** The free and total disk space of a node. */
     public record DiskSpace(long availableBytes, long capacityBytes) {}
 
@@ -404,6 +410,7 @@ public final class NodeRegistry implements StateListener {
         session.diskAvailableBytes = report.getDiskAvailableBytes();
         session.capacity = new NodeCapacity(
                 !report.isDisksFull(), report.isSetFreeReplicaSlots() ? report.getFreeReplicaSlots() : Long.MAX_VALUE);
+        session.publishesMax = report.isSetPublishesMax() ? Math.max(1, report.getPublishesMax()) : Integer.MAX_VALUE;
         if (report.getRemoved() != null) {
             report.getRemoved().forEach(gpid -> session.forget(Wire.gpid(gpid)));
         }

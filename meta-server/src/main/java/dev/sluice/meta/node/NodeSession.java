@@ -48,6 +48,7 @@ final class NodeSession {
     String rack = "";
 
     NodeCapacity capacity = NodeCapacity.UNLIMITED;
+    int publishesMax = Integer.MAX_VALUE;
     long diskCapacityBytes;
     long diskAvailableBytes;
 

@@ -109,6 +109,7 @@ abstract class LoadLeaderFixture {
     final StoreThreads threads = new StoreThreads();
     final Set<Gpid> told = ConcurrentHashMap.newKeySet();
     volatile int nodeIngestingMax = 4;
+    final Map<HostPort, Integer> publishesMax = new ConcurrentHashMap<>();
     final LoadOptions options = new LoadOptions("full", 2, 3, () -> nodeIngestingMax);
     final LoadDriver driver = new LoadDriver(leader, loop, stores, threads, new FakeNodes(), loadFaults, options);
     final RpcHandlers handlers = new RpcHandlers();
@@ -200,6 +201,11 @@ abstract class LoadLeaderFixture {
         @Override
         public boolean isLive(HostPort node) {
             return !dead.contains(node);
+        }
+
+        @Override
+        public int publishesMax(HostPort node) {
+            return publishesMax.getOrDefault(node, Integer.MAX_VALUE);
         }
 
         @Override

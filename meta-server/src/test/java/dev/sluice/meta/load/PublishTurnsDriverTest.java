@@ -31,9 +31,23 @@ final class PublishTurnsDriverTest extends LoadLeaderFixture {
         await().until(() -> query().getAppStatus() == BulkLoadStatus.BLS_SUCCEED);
     }
 
+    @Test
+    void aNodeCanAskForFewerPublishesThanTheOptionAllows() throws Exception {
+        publishesMax.put(N2, 1);
+        stageBoth();
+        assertThat(awaitsTurn(1)).isTrue();
+
+        publishesMax.clear();
+        await().until(() -> !awaitsTurn(1));
+    }
+
     /** Stages both partitions on the same nodes and waits until the first has its turn. */
     private void publishOneByOne() throws Exception {
         nodeIngestingMax = 1;
+        stageBoth();
+    }
+
+    private void stageBoth() throws Exception {
         startAndAwaitDirective();
         report(0, MemberPhase.STAGED);
         report(1, MemberPhase.STAGED);

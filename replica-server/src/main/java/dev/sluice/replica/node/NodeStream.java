@@ -150,6 +150,11 @@ public final class NodeStream implements AutoCloseable {
             return false;
         }
 
+        /** The number of concurrent ingests that leaves a CPU free while clients read. */
+        default int publishesMax() {
+            return Integer.MAX_VALUE;
+        }
+
         /** The number of replicas that the open file limit allows. */
         default long replicasMax() {
             return Long.MAX_VALUE;
@@ -546,6 +551,7 @@ public final class NodeStream implements AutoCloseable {
                                     - disks.stream()
                                             .mapToLong(DiskReport::getReplicas)
                                             .sum())
+                            .setPublishesMax(node.publishesMax())
                             .setEpochs(ended.take())));
             removed.clear();
         }

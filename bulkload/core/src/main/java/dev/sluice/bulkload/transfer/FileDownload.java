@@ -48,6 +48,9 @@ final class FileDownload {
     /** Periodic fsyncs overlap disk writes with hashing, and keep a log fsync from waiting for a whole large file. */
     private static final int BYTES_PER_SYNC = 4 * 1024 * 1024;
 
+    /** About 0.1 ms of work, which is the most that a read should wait for the CPU. */
+    private static final int STEP_BYTES_BESIDE_READS = 32 * 1024;
+
     private static final int NOT_FOUND_ATTEMPTS_MAX = 4;
     private static final int WRONG_FETCHES_MAX = 2;
 
@@ -248,12 +251,17 @@ final class FileDownload {
     private void write(FileSystem.File target, ByteBuffer content, long position, boolean withMd5)
             throws IOException, StoppedException {
         int bytes = content.remaining();
-        try (Turns.Turn ignored = downloader.throttle.takeTurn(stop)) {
-            crc.update(content.duplicate());
-            if (withMd5) {
-                digest.update(content.duplicate());
+        try (Turns.Turn turn = downloader.throttle.takeTurn(stop)) {
+            int step = downloader.throttle.processorsMax() == Integer.MAX_VALUE ? bytes : STEP_BYTES_BESIDE_READS;
+            for (int done = 0; done < bytes; done += step) {
+                ByteBuffer slice = content.slice(content.position() + done, Math.min(step, bytes - done));
+                crc.update(slice.duplicate());
+                if (withMd5) {
+                    digest.update(slice.duplicate());
+                }
+                target.write(slice, position + done);
+                turn.offerProcessor();
             }
-            target.write(content, position);
         }
         claim.written(bytes);
         copy.onMoved(bytes);

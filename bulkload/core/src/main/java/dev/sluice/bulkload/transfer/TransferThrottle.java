@@ -90,6 +90,11 @@ public final class TransferThrottle {
         this.turns = turns;
     }
 
+    /** How many CPUs loads may use now. */
+    public int processorsMax() {
+        return turns.count();
+    }
+
     /** Blocks until this thread may hash, write or verify data. */
     public Turns.Turn takeTurn(StopSignal stop) throws StoppedException {
         return turns.take(stop);

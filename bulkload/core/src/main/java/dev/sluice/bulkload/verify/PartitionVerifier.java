@@ -58,13 +58,11 @@ public final class PartitionVerifier {
                 long bytesSoFar = bytesDone;
                 long rowsSoFar = rowsDone;
                 SstInspector.Result result;
-                try (Turns.Turn ignored = turns.take(stop)) {
-                    result = SstInspector.inspect(
-                            file,
-                            path,
-                            request,
-                            stop,
-                            rows -> listener.accept(new VerifyProgress(filesSoFar, bytesSoFar, rowsSoFar + rows)));
+                try (Turns.Turn turn = turns.take(stop)) {
+                    result = SstInspector.inspect(file, path, request, stop, rows -> {
+                        listener.accept(new VerifyProgress(filesSoFar, bytesSoFar, rowsSoFar + rows));
+                        turn.offerProcessor();
+                    });
                 } catch (SourceException e) {
                     throw blame(e, file, path, stop);
                 }

@@ -14,14 +14,35 @@ public final class ProcessorTurns implements Turns {
 
     private static final long NAP_MS = 50;
 
+    /** A yield that takes this long shows that the CPUs are saturated. Yielding after every step would then starve the load. */
+    static final long SLOW_YIELD_MS = 4;
+
+    static final long WITHOUT_YIELD_MS = 100;
+
+    private final int count;
     private final Semaphore free;
     private final Clock clock;
+    private final Runnable yielder;
     private volatile long takenAtMs;
+    private volatile long yieldsFromMs;
 
+    @SuppressWarnings("ThreadPriorityCheck") // the kernel would otherwise switch threads only at its next tick
     public ProcessorTurns(int count, Clock clock) {
+        this(count, clock, Thread::yield);
+    }
+
+    ProcessorTurns(int count, Clock clock, Runnable yielder) {
+        this.yielder = yielder;
+        this.yieldsFromMs = clock.nowMs();
+        this.count = count;
         this.free = new Semaphore(count);
         this.clock = clock;
         this.takenAtMs = clock.nowMs();
+    }
+
+    @Override
+    public int count() {
+        return count;
     }
 
     @Override
@@ -39,6 +60,25 @@ public final class ProcessorTurns implements Turns {
             throw new StoppedException();
         }
         takenAtMs = clock.nowMs();
-        return free::release;
+        return new Held();
+    }
+
+    private final class Held implements Turn {
+        @Override
+        public void offerProcessor() {
+            long beforeMs = clock.nowMs();
+            if (beforeMs >= yieldsFromMs) {
+                yielder.run();
+                long afterMs = clock.nowMs();
+                if (afterMs - beforeMs >= SLOW_YIELD_MS) {
+                    yieldsFromMs = afterMs + WITHOUT_YIELD_MS;
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            free.release();
+        }
     }
 }

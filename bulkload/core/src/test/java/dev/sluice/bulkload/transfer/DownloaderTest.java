@@ -13,6 +13,8 @@ import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.PatientStore;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -105,6 +108,36 @@ class DownloaderTest {
 
     private Path staged(String name) {
         return directory().file(new SstFileName(name));
+    }
+
+    @Test
+    void besideReadsAFileIsWrittenInShortSteps() throws Exception {
+        AtomicInteger offers = new AtomicInteger();
+        throttle.setTurns(new Turns() {
+            @Override
+            public int count() {
+                return 1;
+            }
+
+            @Override
+            public Turn take(StopSignal stop) {
+                return new Turn() {
+                    @Override
+                    public void offerProcessor() {
+                        offers.incrementAndGet();
+                    }
+
+                    @Override
+                    public void close() {}
+                };
+            }
+        });
+        byte[] content = storeFile("1.sst", FILE_BYTES);
+
+        assertThat(run()).isInstanceOf(DownloadOutcome.Complete.class);
+
+        assertThat(staged("1.sst")).hasBinaryContent(content);
+        assertThat(offers).hasValueGreaterThan(FILE_BYTES / WINDOW_BYTES + 1);
     }
 
     @Test

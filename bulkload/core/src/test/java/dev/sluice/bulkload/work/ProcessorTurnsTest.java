@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Timeout;
 class ProcessorTurnsTest {
     private final AtomicLong nowMs = new AtomicLong();
     private final StopSignal stop = new StopSignal();
-    private final Turns turns = new ProcessorTurns(1, new Clock() {
+    private int yields;
+    private long yieldMs;
+    private final Clock clock = new Clock() {
         @Override
         public long nowMs() {
             return nowMs.get();
@@ -24,7 +26,30 @@ class ProcessorTurnsTest {
         public long wallMs() {
             return nowMs.get();
         }
+    };
+    private final Turns turns = new ProcessorTurns(1, clock, () -> {
+        yields++;
+        nowMs.addAndGet(yieldMs);
     });
+
+    @Test
+    void aTurnYieldsAfterEachStepUnlessTheProcessorsAreSaturated() throws Exception {
+        try (Turns.Turn turn = turns.take(stop)) {
+            turn.offerProcessor();
+            turn.offerProcessor();
+            assertThat(yields).isEqualTo(2);
+
+            yieldMs = ProcessorTurns.SLOW_YIELD_MS;
+            turn.offerProcessor();
+            nowMs.addAndGet(ProcessorTurns.WITHOUT_YIELD_MS - 1);
+            turn.offerProcessor();
+            assertThat(yields).isEqualTo(3);
+
+            nowMs.incrementAndGet();
+            turn.offerProcessor();
+            assertThat(yields).isEqualTo(4);
+        }
+    }
 
     @Test
     void theNextWaitsUntilATurnHasEnded() throws Exception {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -70,7 +71,7 @@ public final class PublishTurns {
     /**
      * Releases finished turns and grants new turns.
      *
-     * @param partitionsPerNodeMax maximum concurrent publishes per node, at least 1
+     * @param partitionsMax maximum concurrent publishes of each node, at least 1
      * @param format the format version that the cluster writes
      * @param nowMs time on the event loop's clock
      * @return the partitions whose directive has changed
@@ -79,7 +80,7 @@ public final class PublishTurns {
             Collection<AppLoad> loads,
             Function<AppLoad, LoadReports> reportsOf,
             Predicate<HostPort> live,
-            int partitionsPerNodeMax,
+            ToIntFunction<HostPort> partitionsMax,
             int format,
             long nowMs) {
         Map<Gpid, List<HostPort>> ready = new LinkedHashMap<>();
@@ -101,7 +102,7 @@ public final class PublishTurns {
                 .filter(turn -> nowMs - turn.sinceMs() < TURN_MAX_MS)
                 .forEach(turn -> turn.nodes().forEach(node -> busy.merge(node, 1, Integer::sum)));
         ready.forEach((gpid, nodes) -> {
-            boolean fits = nodes.stream().allMatch(node -> busy.getOrDefault(node, 0) < partitionsPerNodeMax);
+            boolean fits = nodes.stream().allMatch(node -> busy.getOrDefault(node, 0) < partitionsMax.applyAsInt(node));
             if (fits && publishing.putIfAbsent(gpid, new Turn(nodes, nowMs)) == null) {
                 nodes.forEach(node -> busy.merge(node, 1, Integer::sum));
             }

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +51,9 @@ class PublishTurnsTest {
     void turnsRespectEveryNodeLimitAcrossLoadsWithoutNeedlessWaiting(long seed) {
         Random random = new Random(seed);
         begin(random);
-        int limit = 1 + random.nextInt(3);
+        Map<HostPort, Integer> limits = new HashMap<>();
+        nodes.forEach(node -> limits.put(node, 1 + random.nextInt(3)));
+        ToIntFunction<HostPort> limit = node -> Objects.requireNonNull(limits.get(node));
         for (int step = 0; step < STEPS; step++) {
             injectFault(random);
             Set<Gpid> before = withTurn();
@@ -64,10 +67,13 @@ class PublishTurnsTest {
                     members(gpid).forEach(node -> busy.merge(node, 1, Integer::sum));
                 }
             }
-            assertThat(busy.values()).as("step %d", step).allMatch(count -> count <= limit);
+            assertThat(busy.entrySet())
+                    .as("step %d", step)
+                    .allMatch(count -> count.getValue() <= limit.applyAsInt(count.getKey()));
             for (Gpid gpid : phases.keySet()) {
                 boolean waits = isReady(gpid) && !turns.mayPublish(gpid);
-                boolean hasRoom = members(gpid).stream().allMatch(node -> busy.getOrDefault(node, 0) < limit);
+                boolean hasRoom =
+                        members(gpid).stream().allMatch(node -> busy.getOrDefault(node, 0) < limit.applyAsInt(node));
                 assertThat(waits && hasRoom).as("%s waits for nothing", gpid).isFalse();
                 assertThat(isPublished(gpid) && !turns.mayPublish(gpid)).isFalse();
                 assertThat(changed.contains(gpid)).isEqualTo(before.contains(gpid) != after.contains(gpid));
@@ -76,6 +82,10 @@ class PublishTurnsTest {
     }
 
     private Set<Gpid> update(int limit, long nowMs) {
+        return update(node -> limit, nowMs);
+    }
+
+    private Set<Gpid> update(ToIntFunction<HostPort> limit, long nowMs) {
         return turns.update(
                 loads,
                 load -> reports.get(load.plan().appId() - 1),
