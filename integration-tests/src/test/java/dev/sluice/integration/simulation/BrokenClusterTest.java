@@ -19,6 +19,7 @@ import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.replica.ReplicaWiring;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
+import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.wire.Blob;
@@ -252,7 +253,19 @@ final class BrokenClusterTest {
         public EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
             Map<ByteBuffer, Optional<byte[]>> cache = new HashMap<>();
             caches.put(node, cache);
-            return new ObservedEngines(engines, (engine, gpid, decree, rows, publish) -> {
+            EngineFactory opening = new EngineFactory() {
+                @Override
+                public Engine open(Path directory, boolean allowsBehind) {
+                    cache.clear(); // a learner's RocksDB checkpoint changes rows without applying them
+                    return engines.open(directory, allowsBehind);
+                }
+
+                @Override
+                public void close() {
+                    engines.close();
+                }
+            };
+            return new ObservedEngines(opening, (engine, gpid, decree, rows, publish) -> {
                 rows.forEach(row -> cache.remove(ByteBuffer.wrap(row.key())));
                 if (publish != null && emptiedByPublish) {
                     cache.clear();
@@ -283,7 +296,9 @@ final class BrokenClusterTest {
             });
         }
 
-        private static ReadResponse answer(Optional<byte[]> value) {
+        /** Simulated rows either never expire or expired long ago. */
+        private static ReadResponse answer(Optional<byte[]> stored) {
+            Optional<byte[]> value = stored.filter(row -> !StoredValue.hasExpired(row, Integer.MAX_VALUE));
             return new ReadResponse()
                     .setError(value.isEmpty() ? 1 : 0)
                     .setValue(Blob.of(value.map(StoredValue::userData).orElse(new byte[0])));
