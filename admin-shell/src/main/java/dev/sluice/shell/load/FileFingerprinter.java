@@ -5,9 +5,8 @@ import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -16,63 +15,80 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
-/** Adds files to a fingerprint in the background, while the run contacts the cluster and builds its set. */
+/** Checksums the input files in the background, while the run contacts the cluster and builds its set. */
 final class FileFingerprinter implements AutoCloseable {
     private static final long PROGRESS_INTERVAL_MS = 50;
 
     private final StopSignal closed = new StopSignal();
     private final AtomicLong bytes = new AtomicLong();
-    private final FutureTask<String> result;
     private final List<Path> files;
-    private final List<Optional<Version>> versions;
+    private final Function<Path, String> names;
+    private final List<Map<String, Object>> versions;
+    private final FutureTask<Optional<String>> first;
 
-    /** Tells whether a file has changed during the run. */
-    private record Version(@Nullable Object key, long size, FileTime modified) {}
-
-    /** The fingerprint belongs to this object until {@link #await} has returned. */
-    FileFingerprinter(Fingerprint fingerprint, List<Path> files, Function<Path, String> names) {
+    FileFingerprinter(List<Path> files, Function<Path, String> names) {
         this.files = List.copyOf(files);
-        this.versions = versions();
-        result = new FutureTask<>(() -> {
-            for (Path file : files) {
-                fingerprint.addFile(names.apply(file), file, closed, bytes::addAndGet);
-            }
-            return fingerprint.text();
-        });
-        Thread thread = new Thread(result, "input-fingerprint");
-        thread.setDaemon(true);
-        thread.start();
+        this.names = names;
+        this.versions = readVersions();
+        this.first = start(versions);
     }
 
     /**
-     * Shows the progress, and returns the fingerprint's text. If a file has changed meanwhile, the build may have read other content, so the
-     * text is one that no other run has.
+     * Shows the progress, and returns a text that identifies the files' names and content. If the content may have changed since this object
+     * was created, it is unknown which content a build has read, and the text is one that no other run has.
      */
     String await(Terminal terminal) throws IOException, StoppedException {
-        String text = awaitChecksums(terminal);
-        return versions.equals(versions()) ? text : text + "-" + UUID.randomUUID();
+        Optional<String> text = await(first, terminal);
+        List<Map<String, Object>> now = readVersions();
+        if (text.isPresent() && (now.equals(versions) || isSameContent(text, now, terminal))) {
+            return text.get();
+        }
+        terminal.say("WARNING: the input changed while it was being read, so a rerun cannot attach to this load");
+        return UUID.randomUUID().toString();
     }
 
-    private List<Optional<Version>> versions() {
-        return files.stream().map(FileFingerprinter::findVersion).toList();
+    /** A file that was removed after the build had opened it does not fail the run. */
+    private boolean isSameContent(Optional<String> text, List<Map<String, Object>> now, Terminal terminal)
+            throws IOException, StoppedException {
+        return !now.contains(Map.of()) && text.equals(await(start(now), terminal));
     }
 
-    private static Optional<Version> findVersion(Path file) {
+    /** The result is empty unless the files still have these versions after they were read. */
+    private FutureTask<Optional<String>> start(List<Map<String, Object>> expected) {
+        bytes.set(0);
+        FutureTask<Optional<String>> task = new FutureTask<>(() -> {
+            Fingerprint fingerprint = new Fingerprint(List.of());
+            for (Path file : files) {
+                fingerprint.addFile(names.apply(file), file, closed, bytes::addAndGet);
+            }
+            return expected.equals(readVersions()) ? Optional.of(fingerprint.text()) : Optional.empty();
+        });
+        Thread thread = new Thread(task, "input-fingerprint");
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    private List<Map<String, Object>> readVersions() {
+        return files.stream().map(FileFingerprinter::readVersion).toList();
+    }
+
+    /** Includes the status change time, because a copy can preserve the modification time. Empty for a file that cannot be read. */
+    private static Map<String, Object> readVersion(Path file) {
         try {
-            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
-            return Optional.of(new Version(found.fileKey(), found.size(), found.lastModifiedTime()));
+            return Files.readAttributes(file, "unix:size,lastModifiedTime,ctime");
         } catch (IOException e) {
-            return Optional.empty(); // reading the file reports the cause
+            return Map.of(); // reading the file reports the cause
         }
     }
 
-    private String awaitChecksums(Terminal terminal) throws IOException, StoppedException {
+    private Optional<String> await(FutureTask<Optional<String>> task, Terminal terminal)
+            throws IOException, StoppedException {
         while (true) {
             terminal.stop().throwIfStopped();
             try {
-                return result.get(PROGRESS_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                return task.get(PROGRESS_INTERVAL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 terminal.showBytes("checksumming the input", bytes.get());
             } catch (InterruptedException e) {

@@ -55,7 +55,7 @@ final class RowInput implements LoadInput {
                         .anyMatch(file -> !Files.isRegularFile(file)
                                 || file.startsWith("/dev/fd")
                                 || file.startsWith("/dev/stdin"));
-        this.fingerprinter = isStream ? null : new FileFingerprinter(fingerprint, files, remote::nameOf);
+        this.fingerprinter = isStream ? null : new FileFingerprinter(files, remote::nameOf);
     }
 
     @Override
@@ -66,7 +66,9 @@ final class RowInput implements LoadInput {
 
     @Override
     public Optional<String> fingerprint() throws IOException, StoppedException {
-        return fingerprinter == null ? Optional.empty() : Optional.of(fingerprinter.await(terminal));
+        return fingerprinter == null
+                ? Optional.empty()
+                : Optional.of(fingerprint.text() + "/" + fingerprinter.await(terminal));
     }
 
     @Override

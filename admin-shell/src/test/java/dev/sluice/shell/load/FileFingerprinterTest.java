@@ -12,6 +12,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -63,22 +64,25 @@ final class FileFingerprinterTest {
 
     /** The build may have read either content, so no later run may take the load for its own. */
     @Test
-    void aFileThatChangesDuringTheRunMatchesNoOtherRun() throws Exception {
+    void onlyAChangeOfContentDuringTheRunMatchesNoOtherRun() throws Exception {
         Path file = Files.writeString(directory.resolve("rows.tsv"), "old");
         String before = fingerprint(List.of(file));
-        try (FileFingerprinter running =
-                new FileFingerprinter(new Fingerprint(List.of()), List.of(file), Path::toString)) {
+        try (FileFingerprinter running = new FileFingerprinter(List.of(file), Path::toString)) {
             assertThat(running.await(terminal)).isEqualTo(before);
 
-            Files.writeString(file, "newer");
+            Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+            assertThat(running.await(terminal)).isEqualTo(before);
 
+            Files.writeString(file, "new");
             assertThat(running.await(terminal)).isNotIn(before, fingerprint(List.of(file)));
+
+            Files.delete(file);
+            assertThat(running.await(terminal)).isNotEqualTo(before);
         }
     }
 
     private String fingerprint(List<Path> files) throws Exception {
-        try (FileFingerprinter fingerprinter =
-                new FileFingerprinter(new Fingerprint(List.of()), files, Path::toString)) {
+        try (FileFingerprinter fingerprinter = new FileFingerprinter(files, Path::toString)) {
             return fingerprinter.await(terminal);
         }
     }
