@@ -30,7 +30,7 @@ public interface LoadHooks extends AutoCloseable {
     boolean holdsGenerations();
 
     /**
-     * Postpones work that no reader waits for, briefly and only while this node's primaries switch generations. Returns false if the caller
+     * Postpones work that the primaries do not need, briefly and only while this node's primaries switch generations. Returns false if the caller
      * must do the work now. A postponed task is dropped if the replica closes.
      */
     default boolean postponeForSwitch(Runnable task) {

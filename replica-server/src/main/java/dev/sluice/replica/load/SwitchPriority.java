@@ -4,12 +4,16 @@ import dev.sluice.common.time.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Postpones a replica's work that no reader waits for, while primaries of its node switch generations. Readers see old and new rows side by
+ * Postpones a replica's reports, and the switch of a secondary, while primaries of its node switch generations. Readers see old and new rows side by
  * side until the last primary has switched. Confined to the replica's event loop.
  */
 final class SwitchPriority {
+    private static final Logger LOG = LoggerFactory.getLogger(SwitchPriority.class);
+
     /** Bounds the delay, because a primary may wait for a slow or failed member. */
     static final long DELAY_MS_MAX = 250;
 
@@ -76,7 +80,16 @@ final class SwitchPriority {
             node.stopWaiting(this);
             List<Runnable> due = List.copyOf(postponed);
             postponed.clear();
-            due.forEach(Runnable::run);
+            due.forEach(SwitchPriority::run);
+        }
+    }
+
+    /** As on the event loop, the failure of one task must not drop the others. */
+    private static void run(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            LOG.error("A task that was postponed for a generation switch failed", e);
         }
     }
 }

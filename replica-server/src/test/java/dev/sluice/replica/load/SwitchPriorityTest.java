@@ -65,6 +65,16 @@ final class SwitchPriorityTest {
     }
 
     @Test
+    void aFailingTaskDoesNotDropTheOthers() {
+        secondary.postpone(() -> {
+            throw new IllegalStateException("expected by the test");
+        });
+        postpone("report");
+        time.advance(SwitchPriority.DELAY_MS_MAX);
+        assertThat(done).containsExactly("report");
+    }
+
+    @Test
     void aReplicaThatDoesNotSwitchIsNotDelayed() {
         secondary.follow(0, false);
         assertThat(postpone("report")).isFalse();
