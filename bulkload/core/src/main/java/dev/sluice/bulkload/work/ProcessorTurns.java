@@ -14,17 +14,12 @@ public final class ProcessorTurns implements Turns {
 
     private static final long NAP_MS = 50;
 
-    /** A yield that takes this long shows that the CPUs are saturated. Yielding after every step would then starve the load. */
-    static final long SLOW_YIELD_MS = 4;
-
-    static final long WITHOUT_YIELD_MS = 100;
-
     private final int count;
     private final Semaphore free;
     private final Clock clock;
     private final Runnable yielder;
     private volatile long takenAtMs;
-    private volatile long yieldsFromMs;
+    private volatile long yieldsFromNanos;
 
     @SuppressWarnings("ThreadPriorityCheck") // the kernel would otherwise switch threads only at its next tick
     public ProcessorTurns(int count, Clock clock) {
@@ -33,7 +28,7 @@ public final class ProcessorTurns implements Turns {
 
     ProcessorTurns(int count, Clock clock, Runnable yielder) {
         this.yielder = yielder;
-        this.yieldsFromMs = clock.nowMs();
+        this.yieldsFromNanos = clock.nowNanos();
         this.count = count;
         this.free = new Semaphore(count);
         this.clock = clock;
@@ -64,15 +59,14 @@ public final class ProcessorTurns implements Turns {
     }
 
     private final class Held implements Turn {
+        /** Each yield is followed by as much time without one, or saturated CPUs would starve the load. */
         @Override
         public void offerProcessor() {
-            long beforeMs = clock.nowMs();
-            if (beforeMs >= yieldsFromMs) {
+            long before = clock.nowNanos();
+            if (before - yieldsFromNanos >= 0) {
                 yielder.run();
-                long afterMs = clock.nowMs();
-                if (afterMs - beforeMs >= SLOW_YIELD_MS) {
-                    yieldsFromMs = afterMs + WITHOUT_YIELD_MS;
-                }
+                long after = clock.nowNanos();
+                yieldsFromNanos = after + (after - before);
             }
         }
 

@@ -33,15 +33,15 @@ class ProcessorTurnsTest {
     });
 
     @Test
-    void aTurnYieldsAfterEachStepUnlessTheProcessorsAreSaturated() throws Exception {
+    void aTurnYieldsAfterEachStepButForAtMostHalfOfItsTime() throws Exception {
         try (Turns.Turn turn = turns.take(stop)) {
             turn.offerProcessor();
             turn.offerProcessor();
             assertThat(yields).isEqualTo(2);
 
-            yieldMs = ProcessorTurns.SLOW_YIELD_MS;
+            yieldMs = 40;
             turn.offerProcessor();
-            nowMs.addAndGet(ProcessorTurns.WITHOUT_YIELD_MS - 1);
+            nowMs.addAndGet(yieldMs - 1);
             turn.offerProcessor();
             assertThat(yields).isEqualTo(3);
 
