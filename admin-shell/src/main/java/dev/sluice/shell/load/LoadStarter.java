@@ -109,8 +109,9 @@ final class LoadStarter {
                         target.getPartitionCount());
                 cluster.restartTimeout();
             } else if (running.isPresent()) {
-                await("load " + running.get().getLoadId() + " of app '" + settings.app()
-                        + "' has not ended (query_bulk_load_status shows it)");
+                await(
+                        "load " + running.get().getLoadId() + " of app '" + settings.app()
+                                + "' has not ended (query_bulk_load_status shows it; a held load waits for publish_bulk_load or cancel_bulk_load)");
             } else {
                 load = request(set, target);
                 if (load.isPresent()) {

@@ -20,7 +20,7 @@ final class PublishTurnsDriverTest extends LoadLeaderFixture {
         assertThat(awaitsTurn(1)).isTrue();
         assertThat(query().getHintMsg())
                 .contains("1.1: is staged and queued: its nodes are at their limit of concurrent publishes"
-                        + " (bulk_load_node_max_ingesting_count)");
+                        + " (bulk_load_node_max_ingesting_count, or CPUs minus one while clients read)");
 
         told.clear();
         report(0, MemberPhase.PUBLISHED);

@@ -59,7 +59,8 @@ public record ThrottleState(
             return "";
         }
         String limit = "throttled to " + bytesPerSecond + " bytes/s: " + reason.description();
-        return reason == Reason.MAX
+        // A p99 of 0 means that there were too few reads to measure it.
+        return reason == Reason.MAX || readP99Micros == 0
                 ? limit
                 : limit + ", p99 " + readP99Micros + " us, baseline " + quietP99Micros + " us";
     }

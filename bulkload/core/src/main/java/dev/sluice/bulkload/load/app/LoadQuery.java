@@ -272,7 +272,7 @@ public final class LoadQuery {
                 && !mayPublish.test(gpid);
         if (awaitsTurn) {
             parts.add("is staged and queued: its nodes are at their limit of concurrent publishes"
-                    + " (bulk_load_node_max_ingesting_count)");
+                    + " (bulk_load_node_max_ingesting_count, or CPUs minus one while clients read)");
         } else {
             addReplicas(parts, load, partition, reports.of(index));
         }
