@@ -112,6 +112,8 @@ class DownloaderTest {
 
     @Test
     void besideReadsAFileIsWrittenInShortSteps() throws Exception {
+        downloader.close();
+        downloader = new Downloader(files, path -> ledger, throttle, new SystemClock(), DownloadOptions.DEFAULTS);
         AtomicInteger offers = new AtomicInteger();
         throttle.setTurns(new Turns() {
             @Override
@@ -137,7 +139,7 @@ class DownloaderTest {
         assertThat(run()).isInstanceOf(DownloadOutcome.Complete.class);
 
         assertThat(staged("1.sst")).hasBinaryContent(content);
-        assertThat(offers).hasValueGreaterThan(FILE_BYTES / WINDOW_BYTES + 1);
+        assertThat(offers).hasValueGreaterThan(FILE_BYTES / (32 * 1024));
     }
 
     @Test
