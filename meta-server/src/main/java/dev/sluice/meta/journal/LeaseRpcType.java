@@ -6,14 +6,16 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.netty.NettyFactory;
-import org.apache.ratis.netty.server.NettyRpcService;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -46,20 +48,29 @@ public final class LeaseRpcType implements RpcType {
     public RpcFactory newFactory(Parameters parameters) {
         Followers followers = parameters.getNonNull(FOLLOWERS, Followers.class);
         RatisOptions options = parameters.getNonNull(OPTIONS, RatisOptions.class);
-        if (options.tls().tls() != null) {
-            return new RaftOverTls.Factory(options, followers);
-        }
-        return new NettyFactory(parameters) {
-            @Override
-            public NettyRpcService newRaftServerRpc(RaftServer server) {
-                return super.newRaftServerRpc(RecipientCheck.wrap(server));
-            }
+        return new Factory(parameters, options, followers);
+    }
 
-            @Override
-            public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-                return followers.add(super.newLogAppender(server, followers.withLeaseRenewal(state), follower));
-            }
-        };
+    private record Factory(Parameters parameters, RatisOptions options, Followers followers) implements ServerFactory {
+        @Override
+        public RaftServerRpc newRaftServerRpc(RaftServer server) {
+            RaftServer checked = RecipientCheck.wrap(server);
+            return ElectionRequests.wrap(
+                    options.tls().tls() == null
+                            ? new NettyFactory(parameters).newRaftServerRpc(checked)
+                            : RaftOverTls.of(checked, options));
+        }
+
+        @Override
+        public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+            return followers.add(
+                    ServerFactory.super.newLogAppender(server, followers.withLeaseRenewal(state), follower));
+        }
+
+        @Override
+        public SupportedRpcType getRpcType() {
+            return SupportedRpcType.NETTY;
+        }
     }
 
     /** Tracks the followers while this member leads. */

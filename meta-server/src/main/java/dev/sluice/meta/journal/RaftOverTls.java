@@ -1,7 +1,6 @@
 package dev.sluice.meta.journal;
 
 import dev.sluice.common.security.ServerTlsMode;
-import dev.sluice.meta.journal.LeaseRpcType.Followers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.apache.ratis.conf.RaftProperties;
@@ -21,12 +20,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.RaftServerRpcWithProxy;
-import org.apache.ratis.server.ServerFactory;
-import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.leader.LeaderState;
-import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultThreadFactory;
@@ -42,32 +36,14 @@ final class RaftOverTls extends RaftServerRpcWithProxy<RaftLink, PeerProxyMap<Ra
     private final EventLoopGroup asking;
     private final RaftPort port;
 
-    record Factory(RatisOptions options, Followers followers) implements ServerFactory {
-        @Override
-        public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return followers.add(
-                    ServerFactory.super.newLogAppender(server, followers.withLeaseRenewal(state), follower));
-        }
-
-        @Override
-        public RaftServerRpc newRaftServerRpc(RaftServer server) {
-            RaftProperties properties = server.getProperties();
-            InetSocketAddress address = new InetSocketAddress(
-                    NettyConfigKeys.Server.host(properties), NettyConfigKeys.Server.port(properties));
-            EventLoopGroup asking = new NioEventLoopGroup(1, new DefaultThreadFactory("sluice-raft-ask", true));
-            TimeDuration timeout = RaftServerConfigKeys.Rpc.requestTimeout(properties);
-            return new RaftOverTls(
-                    server,
-                    asking,
-                    timeout,
-                    options.tls(),
-                    new RaftPort(RecipientCheck.wrap(server), address, options.tls(), options.access()));
-        }
-
-        @Override
-        public SupportedRpcType getRpcType() {
-            return SupportedRpcType.NETTY;
-        }
+    static RaftOverTls of(RaftServer server, RatisOptions options) {
+        RaftProperties properties = server.getProperties();
+        InetSocketAddress address =
+                new InetSocketAddress(NettyConfigKeys.Server.host(properties), NettyConfigKeys.Server.port(properties));
+        EventLoopGroup asking = new NioEventLoopGroup(1, new DefaultThreadFactory("sluice-raft-ask", true));
+        TimeDuration timeout = RaftServerConfigKeys.Rpc.requestTimeout(properties);
+        return new RaftOverTls(
+                server, asking, timeout, options.tls(), new RaftPort(server, address, options.tls(), options.access()));
     }
 
     private RaftOverTls(
