@@ -121,7 +121,9 @@ final class MembershipChanges {
         if (refusal.isPresent()) {
             return new Answer(State.REFUSED, refusal.get());
         }
-        return begin(what, found.get().leads() ? members.handOverTo(successor(all)) : members.remove(found.get()));
+        return begin(
+                what,
+                found.get().leads() ? members.handOverTo(successor(all, silentMsMax)) : members.remove(found.get()));
     }
 
     /** Why the member cannot be removed; empty if the remaining members have a live quorum. */
@@ -143,10 +145,10 @@ final class MembershipChanges {
                         + " remaining members are needed. Start them, or remove them first");
     }
 
-    /** The follower with the longest journal. */
-    static Member successor(List<Member> all) {
+    /** The live follower with the longest journal. There is one whenever the leader may be removed. */
+    static Member successor(List<Member> all, long silentMsMax) {
         return all.stream()
-                .filter(member -> !member.leads())
+                .filter(member -> !member.leads() && isAlive(member, silentMsMax))
                 .max(Comparator.comparing(Member::index))
                 .orElseThrow();
     }

@@ -39,7 +39,15 @@ class MembershipChangesTest {
 
     @Test
     void leaderHandsOverToTheMostUpToDateMember() {
-        assertThat(MembershipChanges.successor(List.of(LEADER, SECOND, THIRD))).isEqualTo(THIRD);
+        assertThat(MembershipChanges.successor(List.of(LEADER, SECOND, THIRD), SILENT_MS_MAX))
+                .isEqualTo(THIRD);
+    }
+
+    /** In an idle group, a dead member's journal is as long as any other. */
+    @Test
+    void leaderDoesNotHandOverToADeadMember() {
+        assertThat(MembershipChanges.successor(List.of(LEADER, DEAD, SECOND, THIRD), SILENT_MS_MAX))
+                .isEqualTo(THIRD);
     }
 
     @Test
