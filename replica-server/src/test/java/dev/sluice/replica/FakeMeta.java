@@ -38,6 +38,7 @@ final class FakeMeta implements AutoCloseable {
     private final Map<HostPort, RpcStream<NodeStreamDown>> streams = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> incarnations = new ConcurrentHashMap<>();
     private final Map<HostPort, List<DiskReport>> disks = new ConcurrentHashMap<>();
+    private final Map<HostPort, Boolean> full = new ConcurrentHashMap<>();
     private final Map<HostPort, Map<Gpid, ReplicaReport>> reports = new ConcurrentHashMap<>();
     private final Map<Gpid, PartitionDirective> wanted = new ConcurrentHashMap<>();
     final Set<Gpid> removed = ConcurrentHashMap.newKeySet();
@@ -110,6 +111,10 @@ final class FakeMeta implements AutoCloseable {
         return disks.getOrDefault(node, List.of());
     }
 
+    boolean areDisksFull(HostPort node) {
+        return full.getOrDefault(node, false);
+    }
+
     @Nullable
     ReplicaReport report(HostPort node, Gpid gpid) {
         return reports.getOrDefault(node, Map.of()).get(gpid);
@@ -152,6 +157,7 @@ final class FakeMeta implements AutoCloseable {
                                 .setLeaderClockConfirmed(true)));
             } else if (frame.isSetReport() && node != null) {
                 disks.put(node, frame.getReport().getDisks());
+                full.put(node, frame.getReport().isDisksFull());
                 Map<Gpid, ReplicaReport> known = reports.computeIfAbsent(node, any -> new ConcurrentHashMap<>());
                 for (ReplicaReport report : frame.getReport().getReplicas()) {
                     known.put(Wire.gpid(report.getGpid()), report);

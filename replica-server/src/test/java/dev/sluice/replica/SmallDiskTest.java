@@ -17,13 +17,13 @@ import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.UpdateRequest;
-import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,13 +78,13 @@ class SmallDiskTest {
         }
     }
 
-    /** Write rejection is disabled, so the log and the engine fill the disk completely. */
+    /** Write rejection is disabled, so the log or a flush runs out of space. Which of them fails first varies. */
     @Test
     void readsContinueOnAFullDiskAndWritesResumeOnceSpaceIsFreed() throws Exception {
         try (ReplicaServer server = start("false")) {
             List<String> acknowledged = new ArrayList<>();
             assertThat(putUntilRefused(server, acknowledged)).isNotEqualTo(ErrorCode.ERR_OK);
-            eventually().until(() -> meta.disks(server.address()).stream().anyMatch(DiskReport::isSetTrouble));
+            eventually().until(() -> meta.areDisksFull(server.address()));
             assertAllAreRead(server, acknowledged);
             ReplicaReport report = Objects.requireNonNull(meta.report(server.address(), GPID));
             assertThat(report.getRole()).isEqualTo(ReplicaRole.PRIMARY);
@@ -96,6 +96,28 @@ class SmallDiskTest {
         }
         try (ReplicaServer again = start("false")) {
             assertAllAreRead(again, List.of("first", "after"));
+        }
+    }
+
+    /** Another program leaves more than the minimum free, but less than the flush needs. */
+    @Test
+    void writesResumeOnceAFlushThatRanOutOfSpaceFits() throws Exception {
+        try (ReplicaServer server = start("true")) {
+            List<String> acknowledged = new ArrayList<>();
+            for (int i = 0; i < 450; i++) {
+                String key = "row" + i;
+                eventually().pollDelay(Duration.ZERO).until(() -> put(server, key) == ErrorCode.ERR_OK);
+                acknowledged.add(key);
+            }
+            long free = Files.getFileStore(disk()).getUsableSpace();
+            Files.write(others(), new byte[Math.toIntExact(free - (9 << 20))], StandardOpenOption.APPEND);
+            eventually().until(() -> meta.areDisksFull(server.address()));
+            assertThat(put(server, "refused")).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
+            assertAllAreRead(server, acknowledged);
+
+            Files.delete(others());
+            eventually().until(() -> put(server, "after") == ErrorCode.ERR_OK);
+            assertAllAreRead(server, acknowledged);
         }
     }
 

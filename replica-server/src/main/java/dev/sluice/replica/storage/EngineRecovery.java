@@ -2,6 +2,7 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
@@ -104,7 +105,7 @@ public final class EngineRecovery {
                 && !applier.isPublishing()
                 && !flusher.isBusy()) {
             // Do not reopen on a full disk: that might fail, and the open engine is still readable.
-            boolean full = services.disks().isFull(path, "");
+            boolean full = isTooFullToFlush(path);
             if (full || !(tried || relapsed)) {
                 tried = true;
                 mendedAtMs = full ? loop.nowMs() : mendedAtMs;
@@ -116,6 +117,12 @@ public final class EngineRecovery {
                 onReadable.accept(false);
             }
         }
+    }
+
+    /** A failed flush deletes its partial file, so the disk may look writable although the flush still does not fit. */
+    private boolean isTooFullToFlush(Path path) {
+        DataDirectories disks = services.disks();
+        return disks.isFull(path, "") || disks.status(disks.of(path)).availableBytes() < flusher.unflushedBytes();
     }
 
     public boolean isFailing() {

@@ -140,6 +140,11 @@ public final class Flusher {
         wanted = durableDecree;
     }
 
+    /** An estimate of the disk space that the next flush needs. */
+    synchronized long unflushedBytes() {
+        return appendedBytes - durableBytes;
+    }
+
     public boolean isBusy() {
         return !running.isDone();
     }

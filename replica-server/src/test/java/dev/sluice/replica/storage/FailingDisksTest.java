@@ -13,6 +13,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.driver.OneNode;
+import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException.Kind;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.wire.internal.PrepareReply;
@@ -154,6 +155,40 @@ class FailingDisksTest {
             assertThat(node.replica(P).engine().get(key(each))).as(each).isEqualTo(VALUE);
         }
         assertThat(node.replica(P).engine().get(key("refused"))).isNull();
+    }
+
+    /** More than the minimum is free, but less than the flush needs. Reopening would only interrupt reads. */
+    @Test
+    void anEngineIsNotReopenedUntilItsFlushFits() throws IOException {
+        node.sendDirective(P, 1, SELF, List.of());
+        Path filler = parent(node.replica(P).path()).resolve("filler");
+        byte[] value = new byte[100_000];
+        for (int i = 0; i < 30; i++) {
+            assertThat(node.put(P, key("k" + i), value)).isEqualTo(ErrorCode.ERR_OK);
+        }
+        node.enginesBreak = true;
+        try (var file = node.files.create(filler)) {
+            file.write(ByteBuffer.allocate(5_000_000), 0);
+        }
+        Engine failed = node.replica(P).engine();
+
+        runFor(30);
+        assertThat(node.replica(P).engine()).isSameAs(failed);
+        assertThat(node.replica(P).view().serving()).isTrue();
+        assertThat(node.put(P, key("refused"), VALUE)).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
+
+        node.enginesBreak = false;
+        node.files.delete(filler);
+        runFor(10);
+        assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
+        assertThat(node.replica(P).engine().get(key("k29"))).isEqualTo(value);
+    }
+
+    private void runFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            node.runHousekeeping();
+            node.time.advance(1_000);
+        }
     }
 
     /** Two partitions share a loop, and a write stall in one does not block the other. */
