@@ -252,7 +252,7 @@ final class FileDownload {
             throws IOException, StoppedException {
         int bytes = content.remaining();
         try (Turns.Turn turn = downloader.throttle.takeTurn(stop)) {
-            int step = downloader.throttle.processorsMax() == Integer.MAX_VALUE ? bytes : STEP_BYTES_BESIDE_READS;
+            int step = downloader.throttle.limitsProcessors() ? STEP_BYTES_BESIDE_READS : bytes;
             for (int done = 0; done < bytes; done += step) {
                 ByteBuffer slice = content.slice(content.position() + done, Math.min(step, bytes - done));
                 crc.update(slice.duplicate());

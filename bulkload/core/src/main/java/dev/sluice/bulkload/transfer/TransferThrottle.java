@@ -95,6 +95,11 @@ public final class TransferThrottle {
         return turns.count();
     }
 
+    /** True while loads share the CPUs with client reads. */
+    boolean limitsProcessors() {
+        return turns.isLimited();
+    }
+
     /** Blocks until this thread may hash, write or verify data. */
     public Turns.Turn takeTurn(StopSignal stop) throws StoppedException {
         return turns.take(stop);

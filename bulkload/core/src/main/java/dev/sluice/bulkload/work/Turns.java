@@ -13,6 +13,10 @@ public interface Turns {
         return Integer.MAX_VALUE;
     }
 
+    default boolean isLimited() {
+        return count() < Integer.MAX_VALUE;
+    }
+
     /** A permit. Close it exactly once, before the thread blocks on a store or an fsync. */
     interface Turn extends AutoCloseable {
         /** Lets a thread that waits for this CPU run first. Long work calls it between short steps. */
