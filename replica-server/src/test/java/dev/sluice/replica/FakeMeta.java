@@ -16,6 +16,7 @@ import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.Directives;
 import dev.sluice.wire.internal.DiskReport;
+import dev.sluice.wire.internal.NodeReport;
 import dev.sluice.wire.internal.NodeStreamDown;
 import dev.sluice.wire.internal.NodeStreamUp;
 import dev.sluice.wire.internal.NodeWelcome;
@@ -37,8 +38,7 @@ final class FakeMeta implements AutoCloseable {
     private final NettyRpcServer server;
     private final Map<HostPort, RpcStream<NodeStreamDown>> streams = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> incarnations = new ConcurrentHashMap<>();
-    private final Map<HostPort, List<DiskReport>> disks = new ConcurrentHashMap<>();
-    private final Map<HostPort, Boolean> full = new ConcurrentHashMap<>();
+    private final Map<HostPort, NodeReport> nodeReports = new ConcurrentHashMap<>();
     private final Map<HostPort, Map<Gpid, ReplicaReport>> reports = new ConcurrentHashMap<>();
     private final Map<Gpid, PartitionDirective> wanted = new ConcurrentHashMap<>();
     final Set<Gpid> removed = ConcurrentHashMap.newKeySet();
@@ -106,13 +106,13 @@ final class FakeMeta implements AutoCloseable {
         return incarnations.getOrDefault(node, 0L);
     }
 
-    /** The node's latest disk report. */
-    List<DiskReport> disks(HostPort node) {
-        return disks.getOrDefault(node, List.of());
+    /** The node's latest report; an empty one until it has reported. */
+    NodeReport nodeReport(HostPort node) {
+        return nodeReports.getOrDefault(node, new NodeReport().setDisks(List.of()));
     }
 
-    boolean areDisksFull(HostPort node) {
-        return full.getOrDefault(node, false);
+    List<DiskReport> disks(HostPort node) {
+        return nodeReport(node).getDisks();
     }
 
     @Nullable
@@ -156,8 +156,7 @@ final class FakeMeta implements AutoCloseable {
                                 .setWallMs(System.currentTimeMillis())
                                 .setLeaderClockConfirmed(true)));
             } else if (frame.isSetReport() && node != null) {
-                disks.put(node, frame.getReport().getDisks());
-                full.put(node, frame.getReport().isDisksFull());
+                nodeReports.put(node, frame.getReport());
                 Map<Gpid, ReplicaReport> known = reports.computeIfAbsent(node, any -> new ConcurrentHashMap<>());
                 for (ReplicaReport report : frame.getReport().getReplicas()) {
                     known.put(Wire.gpid(report.getGpid()), report);

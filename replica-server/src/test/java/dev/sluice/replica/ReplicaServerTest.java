@@ -198,6 +198,19 @@ class ReplicaServerTest {
     }
 
     @Test
+    void aNodeAsksForFewerConcurrentPublishesWhileClientsRead() {
+        int besideReads = Math.max(1, Runtime.getRuntime().availableProcessors() - 1);
+
+        eventually().atMost(Duration.ofSeconds(60)).until(() -> {
+            for (int i = 0; i < 20; i++) {
+                get(node(0), "first");
+            }
+            return meta.nodeReport(node(0)).getPublishesMax() == besideReads;
+        });
+        assertThat(meta.nodeReport(node(1)).getPublishesMax()).isEqualTo(Integer.MAX_VALUE);
+    }
+
+    @Test
     void belowTheMinimumWritesAreRejectedAndReadsContinue() {
         put("k", "v");
         meta.configure(GPID, 2, node(0), List.of(), List.of());

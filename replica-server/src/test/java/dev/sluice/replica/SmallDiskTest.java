@@ -84,7 +84,7 @@ class SmallDiskTest {
         try (ReplicaServer server = start("false")) {
             List<String> acknowledged = new ArrayList<>();
             assertThat(putUntilRefused(server, acknowledged)).isNotEqualTo(ErrorCode.ERR_OK);
-            eventually().until(() -> meta.areDisksFull(server.address()));
+            eventually().until(() -> meta.nodeReport(server.address()).isDisksFull());
             assertAllAreRead(server, acknowledged);
             ReplicaReport report = Objects.requireNonNull(meta.report(server.address(), GPID));
             assertThat(report.getRole()).isEqualTo(ReplicaRole.PRIMARY);
@@ -111,7 +111,7 @@ class SmallDiskTest {
             }
             long free = Files.getFileStore(disk()).getUsableSpace();
             Files.write(others(), new byte[Math.toIntExact(free - (9 << 20))], StandardOpenOption.APPEND);
-            eventually().until(() -> meta.areDisksFull(server.address()));
+            eventually().until(() -> meta.nodeReport(server.address()).isDisksFull());
             assertThat(put(server, "refused")).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
             assertAllAreRead(server, acknowledged);
 

@@ -23,6 +23,27 @@ import org.junit.jupiter.api.Test;
 /** Node streams, registry and guardian together, under virtual time. */
 class NodeStreamsTest extends StreamFixture {
     @Test
+    void theLatestReportSetsANodesPublishLimit() {
+        FakeNode node = cluster(1).get(0);
+        NodeReport report = new NodeReport(node.incarnation, 1, List.of(), 100, 50, List.of());
+
+        assertThat(publishesMaxAfter(node, report.deepCopy().setPublishesMax(3)))
+                .isEqualTo(3);
+        assertThat(publishesMaxAfter(node, report.deepCopy().setPublishesMax(0)))
+                .as("no node can stop a load")
+                .isEqualTo(1);
+        assertThat(publishesMaxAfter(node, report))
+                .as("an older release reports no limit")
+                .isEqualTo(Integer.MAX_VALUE);
+    }
+
+    private int publishesMaxAfter(FakeNode node, NodeReport report) {
+        node.up.onFrame(new NodeStreamUp().setReport(report));
+        time.runDue();
+        return registry.publishesMax(node.address);
+    }
+
+    @Test
     void aNodeIsWelcomedRegisteredAndListed() {
         FakeNode node = new FakeNode(1, 7).hello();
         assertThat(node.welcome).isEqualTo(ErrorCode.ERR_OK);
