@@ -113,7 +113,7 @@ final class MembershipChanges {
             return known.get();
         }
         List<Member> all = members.all();
-        Optional<Member> found = find(server);
+        Optional<Member> found = find(all, server);
         if (found.isEmpty()) {
             return doneOnceCommitted(server + " is not in the meta group " + members.addresses());
         }
@@ -129,7 +129,7 @@ final class MembershipChanges {
     /** Why the member cannot be removed; empty if the remaining members have a live quorum. */
     static Optional<String> refusal(List<Member> all, Member leaving, long silentMsMax) {
         List<Member> rest =
-                all.stream().filter(member -> !member.equals(leaving)).toList();
+                all.stream().filter(member -> !member.id().equals(leaving.id())).toList();
         if (rest.isEmpty()) {
             return Optional.of(leaving.clients() + " is the only member of the meta group: add another member first");
         }
@@ -158,9 +158,11 @@ final class MembershipChanges {
     }
 
     private Optional<Member> find(HostPort server) {
-        return members.all().stream()
-                .filter(member -> member.clients().equals(server))
-                .findFirst();
+        return find(members.all(), server);
+    }
+
+    private static Optional<Member> find(List<Member> all, HostPort server) {
+        return all.stream().filter(member -> member.clients().equals(server)).findFirst();
     }
 
     /** A new leader inherits its predecessor's unfinished change, and already lists the resulting members. */

@@ -23,6 +23,12 @@ class MembershipChangesTest {
         assertThat(refusal(LEADER, SECOND, DEAD, LEADER)).contains("without 10.0.0.1:34601");
     }
 
+    /** A member's journal index and silence change from one look at the group to the next. */
+    @Test
+    void leavingMemberIsNotCountedWhateverItsProgress() {
+        assertThat(refusal(LEADER, SECOND, DEAD, member(2, false, 91, 21))).contains("would lose its quorum");
+    }
+
     @Test
     void deadOrRedundantMemberCanBeRemoved() {
         assertThat(refusal(LEADER, SECOND, DEAD, DEAD)).isEmpty();
