@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *       until the next election.
  * </ul>
  *
- * <p>An overlapping or failed request therefore counts as declined. Ratis repeats the request after each heartbeat until its timeout.
+ * <p>An overlapping or failed request therefore counts as declined. Unless another request succeeds, the transfer then times out.
  */
 final class ElectionRequests implements InvocationHandler {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionRequests.class);
@@ -64,7 +64,7 @@ final class ElectionRequests implements InvocationHandler {
         }
         try {
             return transport.startLeaderElection(request);
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             LOG.warn(
                     "Member {} of the meta group did not answer the request to become leader: {}",
                     successor,

@@ -52,6 +52,16 @@ class ElectionRequestsTest {
         assertThat(ask("m1")).isTrue();
     }
 
+    /** The chunks of a meta image have call id 0 too. */
+    @Test
+    void anUncheckedFailureCountsAsDeclined() throws IOException {
+        inFlight = () -> {
+            throw new IllegalStateException("call id 0 is in use");
+        };
+
+        assertThat(ask("m1")).isFalse();
+    }
+
     @Test
     void otherRequestsKeepTheirErrors() {
         inFlight = ElectionRequestsTest::refuseConnection;
