@@ -106,9 +106,14 @@ public final class EngineRecovery {
                 && !flusher.isBusy()) {
             // Do not reopen on a full disk: that might fail, and the open engine is still readable.
             boolean full = isTooFullToFlush(path);
-            if (full || !(tried || relapsed)) {
+            if (full) {
+                // The lack of space explains the failures so far, so the engine gets another chance afterwards.
+                tried = false;
+                relapsed = false;
+                mendedAtMs = loop.nowMs();
+                flusher.flush(slot.engine());
+            } else if (!tried && !relapsed) {
                 tried = true;
-                mendedAtMs = full ? loop.nowMs() : mendedAtMs;
                 flusher.flush(slot.engine());
             } else {
                 LOG.info("{}: the disk has recovered, but the engine still rejects writes; reopening the engine", gpid);

@@ -88,6 +88,9 @@ public final class OneNode implements Replicas.Listener {
     /** While set, an engine that is written to fails, and rejects writes until it is reopened. */
     public boolean enginesBreak;
 
+    /** Whether a broken engine accepts writes again without being reopened, as RocksDB may after a full disk. */
+    public boolean enginesRecover;
+
     /** Of the apps in directives. With 1, every key belongs to partition 0. */
     int partitionCount = 8;
 
@@ -314,7 +317,7 @@ public final class OneNode implements Replicas.Listener {
                             throw new EngineException(EngineException.Kind.BUSY, directory + ": stalled", null);
                         }
                         if (WRITES.contains(method.getName())) {
-                            broken[0] |= enginesBreak;
+                            broken[0] = enginesBreak || (broken[0] && !enginesRecover);
                             if (broken[0]) {
                                 throw new EngineException(
                                         EngineException.Kind.DISK, directory + ": Input/output error", null);

@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replicas on disks that fail, are full, are missing, or return corrupt data. */
 class FailingDisksTest {
@@ -158,8 +160,10 @@ class FailingDisksTest {
     }
 
     /** More than the minimum is free, but less than the flush needs. Reopening would only interrupt reads. */
-    @Test
-    void anEngineIsNotReopenedUntilItsFlushFits() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEngineIsReopenedOnlyIfItsFlushFitsAndStillFails(boolean recoversByItself) throws IOException {
+        node.enginesRecover = recoversByItself;
         node.sendDirective(P, 1, SELF, List.of());
         Path filler = parent(node.replica(P).path()).resolve("filler");
         byte[] value = new byte[100_000];
@@ -182,6 +186,7 @@ class FailingDisksTest {
         runFor(10);
         assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
         assertThat(node.replica(P).engine().get(key("k29"))).isEqualTo(value);
+        assertThat(node.replica(P).engine() == failed).isEqualTo(recoversByItself);
     }
 
     private void runFor(int seconds) {
