@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -259,12 +260,27 @@ final class DelimitedRows implements BlockSource {
     }
 
     private void trackOpenQuote(RecordReader reader) {
-
         if (reader.isQuoteOpen()) {
             openQuoteLine = line();
         } else if (openQuoteLine > 0 && (line() - openQuoteLine > LINES_OF_QUOTE_MAX || reader.hasQuote())) {
+            if (hasClosingQuote(reader)) {
+                context.findings()
+                        .warn(
+                                "quotes",
+                                in.name() + ": lines " + openQuoteLine + " to " + line()
+                                        + " were stored as separate rows, but their quotes look like one field that spans"
+                                        + " them: use --quotes if it is one row, or --no-quotes if quotes are data");
+            }
             openQuoteLine = 0;
         }
+    }
+
+    /** Whether a field ends with a quote that pairs with none in the field. */
+    private static boolean hasClosingQuote(RecordReader reader) {
+        return IntStream.range(0, reader.fieldCount())
+                .mapToObj(i -> new String(reader.field(i), UTF_8))
+                .anyMatch(field -> field.endsWith("\"")
+                        && field.chars().filter(c -> c == '"').count() % 2 == 1);
     }
 
     /** Suggests a quoting option, because the wrong column count may come from a delimiter or line break inside quotes. */

@@ -43,6 +43,24 @@ class TableAmbiguityChecksTest {
         assertThat(found).contains(expected);
     }
 
+    @Test
+    void quotesThatMaySpanCompleteRowsAreReported() throws Exception {
+        assertThat(warningsOf("b\t\"x\nc\ty\nd\tz\"\n"))
+                .singleElement()
+                .asString()
+                .contains("lines 3 to 5 were stored as separate rows", "--quotes", "--no-quotes");
+        assertThat(warningsOf("b\t\"x\nc\tsays \"y\"\n")).isEmpty();
+        assertThat(warningsOf("b\tx\nc\t5\"\n")).isEmpty();
+    }
+
+    private List<String> warningsOf(String lines) throws Exception {
+        Path file = Files.writeString(directory.resolve("a.tsv"), "hash_key\tvalue\na\tplain\n" + lines);
+        try (RowSource rows = RowReaders.openAll(List.of(file), Optional.empty(), USUAL, false)) {
+            RowFormatTest.read(rows);
+            return rows.warnings(0);
+        }
+    }
+
     private static Arguments csv(String about, String content, ReadOptions options, String... expected) {
         return Arguments.of(about, "a.csv", content, options, List.of(expected));
     }
