@@ -87,6 +87,22 @@ public final class LeaseRpcType implements RpcType {
             appenders.values().forEach(LogAppender::triggerHeartbeat);
         }
 
+        /**
+         * Makes Ratis give up on a joining member that is silent. Ratis checks a join only when the joining member appends an entry or the
+         * journal is idle, so a busy group would wait forever and refuse other membership changes.
+         */
+        void checkJoinsSilentFor(long silentMs) {
+            for (LogAppender appender : appenders.values()) {
+                FollowerInfo follower = appender.getFollower();
+                if (appender.isRunning()
+                        && appender.getLeaderState().isFollowerBootstrapping(follower)
+                        && follower.getLastRpcResponseTime().elapsedTimeMs() > silentMs) {
+                    // For a joining member, this only queues the check.
+                    appender.getLeaderState().onFollowerSuccessAppendEntries(follower);
+                }
+            }
+        }
+
         /** A follower's replication progress, while this member leads. */
         Optional<FollowerInfo> find(String id) {
             return Optional.ofNullable(appenders.get(id)).map(LogAppender::getFollower);
