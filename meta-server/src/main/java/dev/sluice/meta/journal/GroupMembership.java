@@ -28,6 +28,7 @@ import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -266,7 +267,7 @@ public final class GroupMembership {
                     return next;
                 })
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        failure instanceof ReconfigurationTimeoutException
+                        unwrap(failure) instanceof ReconfigurationTimeoutException
                                 ? new IOException(member.clients()
                                         + " timed out catching up with the journal. The leader must be able to reach it "
                                         + "at " + member.raft())
@@ -291,16 +292,27 @@ public final class GroupMembership {
                 nextCallId.getAndIncrement(),
                 RaftPeerId.valueOf(member.id()),
                 HAND_OVER_MS);
-        return done(() -> open.server().transferLeadershipAsync(request));
+        return done(() -> open.server().transferLeadershipAsync(request))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        unwrap(failure) instanceof TransferLeadershipException
+                                ? new IOException(
+                                        member.clients() + " did not take over as leader within " + HAND_OVER_MS
+                                                + " ms. Check that it is running and can reach the other members, then try again",
+                                        failure)
+                                : failure));
     }
 
     /** True if a change failed for a transient reason, such as a new leader that must first finish an earlier change. */
     public static boolean isTransient(Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = unwrap(failure);
         return cause instanceof ReconfigurationInProgressException
                 || cause instanceof NotLeaderException
                 || cause instanceof LeaderNotReadyException;
+    }
+
+    /** The reason why a change failed, without the wrapper that a dependent future adds. */
+    public static Throwable unwrap(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     private CompletableFuture<Void> change(UnaryOperator<List<RaftPeer>> change) {

@@ -121,9 +121,14 @@ final class MembershipChanges {
         if (refusal.isPresent()) {
             return new Answer(State.REFUSED, refusal.get());
         }
-        return begin(
-                what,
-                found.get().leads() ? members.handOverTo(successor(all, silentMsMax)) : members.remove(found.get()));
+        if (found.get().leads()) {
+            Member next = successor(all, silentMsMax);
+            return begin(
+                    what,
+                    "transfer leadership to " + next.clients() + ", which will " + what,
+                    members.handOverTo(next));
+        }
+        return begin(what, members.remove(found.get()));
     }
 
     /** Why the member cannot be removed; empty if the remaining members have a live quorum. */
@@ -145,11 +150,11 @@ final class MembershipChanges {
                         + " remaining members are needed. Start them, or remove them first");
     }
 
-    /** The live follower with the longest journal. There is one whenever the leader may be removed. */
+    /** The live follower with the longest journal and the latest reply. There is one whenever the leader may be removed. */
     static Member successor(List<Member> all, long silentMsMax) {
         return all.stream()
                 .filter(member -> !member.leads() && isAlive(member, silentMsMax))
-                .max(Comparator.comparing(Member::index))
+                .max(Comparator.comparingLong(Member::index).thenComparingLong(member -> -member.silentMs()))
                 .orElseThrow();
     }
 
@@ -177,13 +182,18 @@ final class MembershipChanges {
     }
 
     private Answer begin(String what, CompletableFuture<Void> done) {
-        LOG.info("Changing the membership of meta group {}: {}", members.addresses(), what);
+        return begin(what, what, done);
+    }
+
+    /** @param step the part of the request that this server performs */
+    private Answer begin(String what, String step, CompletableFuture<Void> done) {
+        LOG.info("Changing the membership of meta group {}: {}", members.addresses(), step);
         change = new Change(what, done);
         var unused = done.whenComplete((nothing, failure) -> {
             if (failure == null) {
-                LOG.info("Membership change completed: {}; the meta group is now {}", what, members.addresses());
+                LOG.info("Membership change completed: {}; the meta group is now {}", step, members.addresses());
             } else {
-                LOG.warn("Membership change failed: {}", what, failure);
+                LOG.warn("Membership change failed: {}", step, failure);
             }
         });
         return new Answer(State.UNDER_WAY, what);
@@ -207,6 +217,8 @@ final class MembershipChanges {
         return failure == null || !last.what().equals(what) || GroupMembership.isTransient(failure)
                 ? Optional.empty()
                 : Optional.of(new Answer(
-                        State.REFUSED, what + " failed, and the group is unchanged: " + failure.getMessage()));
+                        State.REFUSED,
+                        what + " failed, and the group is unchanged: "
+                                + GroupMembership.unwrap(failure).getMessage()));
     }
 }

@@ -126,6 +126,21 @@ class GroupMembershipTest {
         }
     }
 
+    @Test
+    void changesThatNeedADeadServerFailWithItsAddressAndTheGroupContinues() {
+        Member dead = another(leader());
+        close(find(dead));
+        assertThat(failureOf(leader -> leader.handOverTo(dead)))
+                .hasMessageStartingWith(dead.clients() + " did not take over as leader");
+        awaitCommittedEntries(2);
+
+        Member absent = new Member(
+                "absent", list.get(3).clients(), "127.0.0.1:" + list.get(3).raftPort(), false, -1, -1);
+        assertThat(failureOf(leader -> leader.add(absent, Optional.empty())))
+                .hasMessageStartingWith(absent.clients() + " timed out catching up");
+        awaitCommittedEntries(2);
+    }
+
     /** The wiped member's old id cannot vote, so until the change is committed the two others are no quorum without the leader. */
     @Test
     void aRejoinIsReportedAsUnfinishedWhileThePreviousMembersCount() throws IOException {
@@ -266,6 +281,15 @@ class GroupMembershipTest {
                     .isTrue();
             return failure == null;
         });
+    }
+
+    private Throwable failureOf(Change change) {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> change.by(leader().journal().members())
+                                .handle((nothing, cause) -> GroupMembership.unwrap(cause))
+                                .join(),
+                        failure -> !GroupMembership.isTransient(failure));
     }
 
     private void awaitMembers(int count) {

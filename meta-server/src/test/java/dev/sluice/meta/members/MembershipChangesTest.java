@@ -52,7 +52,11 @@ class MembershipChangesTest {
     /** In an idle group, a dead member's journal is as long as any other. */
     @Test
     void leaderDoesNotHandOverToADeadMember() {
-        assertThat(MembershipChanges.successor(List.of(LEADER, DEAD, SECOND, THIRD), SILENT_MS_MAX))
+        Member justDied = member(5, false, 100, SILENT_MS_MAX);
+
+        assertThat(MembershipChanges.successor(List.of(LEADER, DEAD, SECOND), SILENT_MS_MAX))
+                .isEqualTo(SECOND);
+        assertThat(MembershipChanges.successor(List.of(LEADER, justDied, THIRD), SILENT_MS_MAX))
                 .isEqualTo(THIRD);
     }
 
