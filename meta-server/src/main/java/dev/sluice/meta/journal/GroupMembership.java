@@ -59,6 +59,8 @@ public final class GroupMembership {
     private final AtomicLong nextCallId = new AtomicLong(1);
     private volatile @Nullable Opened opened;
     private volatile @Nullable Counted counted;
+    /** The id of the member that this server added last; empty if there is none. */
+    private volatile String added = "";
 
     private record Opened(RaftServer server, String self, Followers followers) {}
 
@@ -183,7 +185,8 @@ public final class GroupMembership {
 
     /**
      * True until the configuration that {@link #all} lists is committed on its own. Until then an election may need a majority of the
-     * previous members too, so the group may not survive the loss of its leader.
+     * previous members too, so the group may not survive the loss of its leader. For the same reason, the leader also waits until a
+     * new member has the configuration: the others can commit it alone, but the new member does not vote before.
      */
     public boolean isChanging() {
         RaftServer.Division division = division();
@@ -192,7 +195,17 @@ public final class GroupMembership {
         }
         RaftConfiguration configuration = division.getRaftConf();
         return !configuration.getPreviousPeers().isEmpty()
-                || configuration.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex();
+                || configuration.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex()
+                || isNewMemberBefore(configuration.getLogEntryIndex());
+    }
+
+    /** A new member that stays silent counts as dead, and delays nothing. Only the leader knows a member's silence. */
+    private boolean isNewMemberBefore(long index) {
+        return all().stream()
+                .anyMatch(member -> member.id().equals(added)
+                        && member.index() < index
+                        && member.silentMs() >= 0
+                        && member.silentMs() <= options.joinSilentMsMax());
     }
 
     /** The members' client addresses. */
@@ -261,6 +274,7 @@ public final class GroupMembership {
      * @param instead a member to remove in the same step, such as one that has lost its disk
      */
     public CompletableFuture<Void> add(Member member, Optional<Member> instead) {
+        added = member.id();
         return change(peers -> {
                     List<RaftPeer> next = without(peers, instead.map(Member::id).orElse(""));
                     next.add(peer(member.id(), member.raft(), member.clients()));

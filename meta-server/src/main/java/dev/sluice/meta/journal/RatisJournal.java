@@ -42,9 +42,6 @@ public final class RatisJournal implements Journal {
     private static final Logger LOG = LoggerFactory.getLogger(RatisJournal.class);
     /** The number of heartbeats that the leader sends per lease duration. */
     private static final long RENEWALS_PER_LEASE = 5;
-    /** How long a joining member may be silent while the journal is busy, in election timeouts. Ratis' own limit is 6. */
-    private static final long JOIN_SILENT_ELECTIONS_MAX = 10;
-
     /** Keeps Ratis from closing after a process pause of any length. A pause is treated like a network partition. */
     private static final TimeDuration PAUSE_MAX = TimeDuration.valueOf(Integer.MAX_VALUE, TimeUnit.SECONDS);
 
@@ -205,7 +202,7 @@ public final class RatisJournal implements Journal {
     private void watch(JournalListener listener) {
         try {
             followers.triggerHeartbeats();
-            followers.checkJoinsSilentFor(JOIN_SILENT_ELECTIONS_MAX * options.electionTimeoutMs());
+            followers.checkJoinsSilentFor(options.joinSilentMsMax());
             requireOpen();
         } catch (IOException | RuntimeException | Error e) {
             watch.shutdown();

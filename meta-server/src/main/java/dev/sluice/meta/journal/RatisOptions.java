@@ -66,6 +66,11 @@ public record RatisOptions(
                 AccessRules.OFF);
     }
 
+    /** How long a joining member may be silent before it counts as dead. Ratis' own limit is six election timeouts. */
+    long joinSilentMsMax() {
+        return 10 * electionTimeoutMs;
+    }
+
     /** See {@link #leaseMs(long)}. */
     long leaseMs() {
         return leaseMs(electionTimeoutMs);

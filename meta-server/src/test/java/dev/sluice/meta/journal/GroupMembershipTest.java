@@ -95,15 +95,7 @@ class GroupMembershipTest {
 
         // A member loses its disk and rejoins under a new id.
         Running wiped = find(another(leader()));
-        int position = position(wiped.address());
-        close(wiped);
-        new LocalFileSystem().deleteTree(wiped.directory());
-        Opened back = open(position, list);
-        back.running()
-                .journal()
-                .members()
-                .prepareFor(leader().journal().members().nameIfLeaderKnown());
-        back.start();
+        Opened back = startWithoutDisk(wiped);
         change(leader -> leader.add(back.self(), Optional.of(find(leader, wiped.address()))));
         awaitMembers(3);
         awaitCommittedEntries(20);
@@ -145,13 +137,8 @@ class GroupMembershipTest {
     @Test
     void aRejoinIsReportedAsUnfinishedWhileThePreviousMembersCount() throws IOException {
         Running wiped = find(another(leader()));
-        int position = position(wiped.address());
-        close(wiped);
-        new LocalFileSystem().deleteTree(wiped.directory());
-        Opened back = open(position, list);
+        Opened back = startWithoutDisk(wiped);
         GroupMembership leader = leader().journal().members();
-        back.running().journal().members().prepareFor(leader.nameIfLeaderKnown());
-        back.start();
         assertThat(leader.isChanging()).isFalse();
 
         CodeInjectionForTesting.put(APPEND_ENTRIES, (self, sender, arguments) -> {
@@ -181,6 +168,45 @@ class GroupMembershipTest {
 
         close(leader());
         awaitCommittedEntries(2);
+    }
+
+    /** The two others commit the new configuration alone. The new member refuses to vote until the leader has told it. */
+    @Test
+    void aRejoinIsReportedAsUnfinishedUntilTheNewMemberCanVote() throws IOException {
+        Running wiped = find(another(leader()));
+        Opened back = startWithoutDisk(wiped);
+        GroupMembership leader = leader().journal().members();
+
+        CodeInjectionForTesting.put(APPEND_ENTRIES, (self, sender, arguments) -> {
+            if (self.toString().equals(back.self().id())
+                    && !((AppendEntriesRequestProto) arguments[1]).getInitializing()) {
+                throw new IllegalStateException("the test withholds the admission");
+            }
+            return true;
+        });
+        try {
+            change(members -> members.add(back.self(), Optional.of(find(members, wiped.address()))));
+            assertThat(leader.isChanging()).isTrue();
+        } finally {
+            CodeInjectionForTesting.remove(APPEND_ENTRIES);
+        }
+        await().atMost(PATIENCE).until(() -> !leader.isChanging());
+
+        close(leader());
+        awaitCommittedEntries(2);
+    }
+
+    private Opened startWithoutDisk(Running member) throws IOException {
+        int position = position(member.address());
+        close(member);
+        new LocalFileSystem().deleteTree(member.directory());
+        Opened back = open(position, list);
+        back.running()
+                .journal()
+                .members()
+                .prepareFor(leader().journal().members().nameIfLeaderKnown());
+        back.start();
+        return back;
     }
 
     private static boolean isFinalConfiguration(LogEntryProto entry, String member) {
