@@ -94,7 +94,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- The packages simulation and process have the longest tests. Start them first, so that none runs alone at the end. -->
+          <!-- The packages soak, simulation and process have the longest tests. Start them first, so that none runs alone at the end. -->
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
             <s3proxy.jar>${project.basedir}/../bulkload/s3/target/s3proxy/s3proxy.jar</s3proxy.jar>

@@ -1,4 +1,4 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,8 +10,8 @@ import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.Checkpoints;
 import dev.sluice.client.ScheduleChange;
 import dev.sluice.client.StoredCheckpoint;
-import dev.sluice.integration.aging.Incidents.Incident;
-import dev.sluice.integration.aging.ModeledApp.Value;
+import dev.sluice.integration.soak.Incidents.Incident;
+import dev.sluice.integration.soak.ModeledApp.Value;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;

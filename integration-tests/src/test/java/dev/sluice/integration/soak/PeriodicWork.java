@@ -1,4 +1,4 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,12 +1,12 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.sluice.client.LoadHistoryEntry;
-import dev.sluice.integration.aging.Commands.Result;
-import dev.sluice.integration.aging.ModeledApp.Value;
-import dev.sluice.integration.aging.Upstream.Changes;
+import dev.sluice.integration.soak.Commands.Result;
+import dev.sluice.integration.soak.ModeledApp.Value;
+import dev.sluice.integration.soak.Upstream.Changes;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;

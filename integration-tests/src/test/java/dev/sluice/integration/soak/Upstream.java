@@ -1,6 +1,6 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
-import dev.sluice.integration.aging.ModeledApp.Value;
+import dev.sluice.integration.soak.ModeledApp.Value;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;

@@ -1,4 +1,4 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import dev.sluice.wire.admin.NodeStatus;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.sluice.integration.aging;
+package dev.sluice.integration.soak;
 
 import java.util.List;
 import java.util.regex.Pattern;
