@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -151,14 +150,19 @@ class GroupMembershipTest {
             return true;
         });
         try {
+            // The new member may get both configurations in one request, and then sees neither.
+            List<Running> voters = running.stream()
+                    .filter(each -> !each.equals(back.running()))
+                    .toList();
             var unused = leader.add(back.self(), Optional.of(find(leader, wiped.address())));
             await().atMost(PATIENCE)
-                    .ignoreException(NoSuchElementException.class)
-                    .until(() -> running.stream()
+                    .until(() -> voters.stream()
                             .allMatch(each -> find(each.journal().members(), wiped.address())
                                     .id()
                                     .equals(back.self().id())));
-            assertThat(running).allMatch(each -> each.journal().members().isChanging());
+            assertThat(voters)
+                    .hasSize(2)
+                    .allMatch(each -> each.journal().members().isChanging());
         } finally {
             CodeInjectionForTesting.remove(APPEND_ENTRIES);
         }
