@@ -44,10 +44,10 @@ final class LoadJob implements AutoCloseable {
 
     LoadResult run(PatientCluster cluster, LoadInput input)
             throws BuildException, SourceException, IOException, StoppedException {
-        QueryLoadTargetResponse target = locateRoot(cluster, input);
+        QueryLoadTargetResponse target = ClusterStartup.await(cluster, locateRoot(cluster, input), terminal);
         cluster.restartTimeout();
         newApp.check(cluster, terminal);
-        requireSupported(target);
+        requireSupported(cluster, target);
         int partitions = newApp.partitions(target, input, terminal);
         StoreDirectory root = target.getDirectory();
         RunDirectory runs = new RunDirectory(
@@ -138,7 +138,7 @@ final class LoadJob implements AutoCloseable {
     }
 
     /** Fails before the build where the start would be refused after it. */
-    private void requireSupported(QueryLoadTargetResponse target) {
+    private void requireSupported(PatientCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
         List<String> newer = new ArrayList<>(settings.optionsOfFormat7());
         if (settings.conditions().needsEnforcement()) {
             newer.add("the size guard (--force turns it off), --hold or --as-of");
@@ -147,8 +147,8 @@ final class LoadJob implements AutoCloseable {
             throw new LoadFailure(
                     LoadFailure.Kind.FAILED,
                     "a load with " + String.join(" and ", newer) + " needs format version " + PublishConditions.SINCE
-                            + ", but the cluster writes " + target.getFormat()
-                            + ": finish the upgrade (see cluster_info)");
+                            + ", but the cluster writes " + ClusterStartup.describeFormat(cluster)
+                            + ". Finish the upgrade first");
         }
         if (settings.mode() == LoadMode.BEHIND && target.getAppId() != 0 && !target.isAllowsBehind()) {
             throw new LoadFailure(

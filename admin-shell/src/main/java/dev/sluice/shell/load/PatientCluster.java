@@ -25,8 +25,8 @@ final class PatientCluster {
             ErrorCode.ERR_SERVICE_NOT_ACTIVE,
             ErrorCode.ERR_UNDER_RECOVERY);
 
-    /** Outlasts a failover, but does not hide a wrong address for the whole timeout. */
-    private static final long FIRST_CONTACT_MS = 15_000;
+    /** Outlasts a failover or the start of a cluster, but does not hide a wrong address for the whole timeout. */
+    private static final long BRIEF_TIMEOUT_MS = 15_000;
 
     private static final long PAUSE_MS = 200;
 
@@ -42,7 +42,7 @@ final class PatientCluster {
         this.app = app;
         this.timeoutMs = timeout.toMillis();
         this.stop = stop;
-        this.deadlineMs = clock.nowMs() + Math.min(timeoutMs, FIRST_CONTACT_MS);
+        restartBriefTimeout();
     }
 
     /** Whether the request may have been executed, and may succeed if it is repeated. */
@@ -57,6 +57,11 @@ final class PatientCluster {
     /** Starts the timeout again, after work that does not count as waiting. */
     void restartTimeout() {
         deadlineMs = clock.nowMs() + timeoutMs;
+    }
+
+    /** Starts a timeout for what takes only seconds in a working cluster. */
+    void restartBriefTimeout() {
+        deadlineMs = clock.nowMs() + Math.min(timeoutMs, BRIEF_TIMEOUT_MS);
     }
 
     /** Waits before the next attempt. Returns false if the timeout has passed. */

@@ -359,7 +359,9 @@ class LoadCommandTest {
                 OneboxLayout.onFreePorts(directory.resolve("old"), 1, 1).with(options))) {
             Run refused =
                     run(old, export("a", 1), "--app", app, "--mode=replace").exits(4);
-            assertThat(refused.err()).contains("format version 7", "--force").doesNotContain("built");
+            assertThat(refused.err())
+                    .contains("format version 7", "--force", "raise_format is off")
+                    .doesNotContain("built");
 
             run(old, export("a", 1), "--app", app, "--mode=replace", "--force", "--changes-only")
                     .exits(4);
@@ -367,6 +369,27 @@ class LoadCommandTest {
             run(old, export("a", 1), "--app", app, "--mode=replace", "--force", "-p", "1")
                     .exits(0);
             assertThat(files("bulk_load_info")).hasSize(1);
+        }
+    }
+
+    @Test
+    void waitsForAClusterThatIsStarting() throws IOException {
+        try (Onebox fresh = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("fresh"), 1, 1))) {
+            run(fresh, export("a", 1), "--app", app, "--mode=replace", "-p", "1")
+                    .exits(0);
+        }
+    }
+
+    @Test
+    void aClusterWithoutReplicaServersFailsAfterAWait() throws IOException {
+        try (Onebox empty = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("empty"), 1, 0))) {
+            await().ignoreExceptions()
+                    .until(() -> !empty.metaState(0).clusterId().isEmpty());
+
+            assertThat(run(empty, export("a", 1), "--app", app, "--timeout=1s")
+                            .exits(4)
+                            .err())
+                    .contains("waiting for a replica server to register", "0 nodes are alive");
         }
     }
 
