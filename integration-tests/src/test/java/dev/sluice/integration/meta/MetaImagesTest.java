@@ -105,10 +105,12 @@ final class MetaImagesTest {
                 await(damaged).atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
                     String newId =
                             Files.readString(filesOf(member, "member").get(0)).strip();
-                    assertThat(ask(admin, "meta.members").findValuesAsText("id"))
+                    JsonNode group = ask(admin, "meta.members");
+                    assertThat(group.findValuesAsText("id"))
                             .hasSize(3)
                             .contains(newId)
                             .doesNotContain(id);
+                    assertThat(group.required("changing").asBoolean()).isFalse();
                 });
             }
             onebox.stopMetaServer(leader);
