@@ -84,6 +84,12 @@ final class MetaGroup {
                         found -> new Call<>(what, code, request, errorOf, false, options.adminTimeoutMs()).start());
     }
 
+    private record Failure(ErrorCode error, String reason) {}
+
+    private static boolean isTimeout(@Nullable Throwable failure) {
+        return failure instanceof RpcException known && known.error() == ErrorCode.ERR_TIMEOUT;
+    }
+
     private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
         private final String what;
         private final Rpc<Q, R> code;
@@ -97,6 +103,8 @@ final class MetaGroup {
         private volatile int attempts;
         /** The number of the attempt in flight; 0 between attempts. */
         private int open;
+        /** Why the previous attempt failed; null during the first. */
+        private volatile @Nullable Failure previous;
 
         Call(
                 String what,
@@ -148,8 +156,12 @@ final class MetaGroup {
                 if (!end(attempt)) {
                     return;
                 }
+                Failure earlier = previous;
                 if (reply != null) {
                     onReply(target, reply);
+                } else if (harmlessTwice && earlier != null && left < options.silenceMs() && isTimeout(failure)) {
+                    // The attempt had too little time to say anything about the server.
+                    giveUp(earlier);
                 } else {
                     onFailure(target, failure);
                 }
@@ -250,11 +262,17 @@ final class MetaGroup {
 
         private void retry(boolean wait, ErrorCode error, String reason) {
             long delayMs = wait ? options.backoffMs(1 + attempts / servers.size()) : 0;
+            Failure failure = new Failure(error, reason);
             if (loop.nowMs() + delayMs >= deadlineMs) {
-                fail(error, search.explain(reason) + "; gave up after " + options.adminTimeoutMs() + " ms");
+                giveUp(failure);
             } else {
+                previous = failure;
                 pauses.pause(delayMs, this);
             }
+        }
+
+        private void giveUp(Failure last) {
+            fail(last.error(), search.explain(last.reason()) + "; gave up after " + options.adminTimeoutMs() + " ms");
         }
 
         private void fail(ErrorCode error, String reason) {

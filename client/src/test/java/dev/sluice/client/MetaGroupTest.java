@@ -155,6 +155,28 @@ class MetaGroupTest {
     }
 
     @Test
+    void anAttemptThatTheDeadlineCutsShortDoesNotHideTheCause() {
+        HostPort recovering = new HostPort("127.0.0.1", 34699);
+        QueryConfigResponse refusal = new QueryConfigResponse().setErr(Wire.error(ErrorCode.ERR_UNDER_RECOVERY));
+        cluster.rpc
+                .server(recovering)
+                .on(
+                        AdminRpcs.QUERY_CONFIG,
+                        Access.CLIENTS,
+                        (caller, header, request, responder) -> time.schedule(50, () -> responder.reply(refusal)));
+
+        for (int timeoutMs = 100; timeoutMs < 1_500; timeoutMs += 10) {
+            ClientOptions options = ClientOptions.DEFAULTS.withAdminTimeoutMs(timeoutMs);
+            CompletableFuture<QueryConfigResponse> query =
+                    start(new MetaGroup(List.of(recovering), cluster.rpc, time, new Pauses(time), options));
+            time.advance(timeoutMs);
+
+            assertThatThrownBy(() -> ClientException.await(query))
+                    .hasMessageContainingAll("ERR_UNDER_RECOVERY", "waiting for the 'recover' command");
+        }
+    }
+
+    @Test
     void aServerThatIsNotReadyIsAskedAgain() {
         HostPort starting = new HostPort("127.0.0.1", 34699);
         int[] asked = {0};
