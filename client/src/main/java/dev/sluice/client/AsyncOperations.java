@@ -139,7 +139,7 @@ public final class AsyncOperations {
     public CompletableFuture<String> recover(
             Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions) {
         return AdminCalls.resolve(nodes)
-                .thenCompose(resolved -> calls.call(
+                .thenCompose(resolved -> calls.callUntilServed(
                         "recovery",
                         AdminRpcs.START_RECOVERY,
                         new StartRecoveryRequest()

@@ -15,6 +15,7 @@ import dev.sluice.wire.admin.DropAppRequest;
 import dev.sluice.wire.admin.DropAppResponse;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import dev.sluice.wire.admin.StartRecoveryResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -174,6 +175,29 @@ class MetaGroupTest {
             assertThatThrownBy(() -> ClientException.await(query))
                     .hasMessageContainingAll("ERR_UNDER_RECOVERY", "waiting for the 'recover' command");
         }
+    }
+
+    /** A second request would be refused, because the first has created the cluster. */
+    @Test
+    void aSlowRecoveryIsNotRepeated() {
+        HostPort recovering = new HostPort("127.0.0.1", 34699);
+        int durationMs = 2 * ClientOptions.DEFAULTS.attemptTimeoutMs();
+        StartRecoveryResponse done = new StartRecoveryResponse().setErr(Wire.error(ErrorCode.ERR_OK));
+        cluster.rpc
+                .server(recovering)
+                .on(
+                        AdminRpcs.START_RECOVERY,
+                        Access.CLIENTS,
+                        (caller, header, request, responder) -> time.schedule(durationMs, () -> responder.reply(done)));
+        SluiceClient client =
+                new SluiceClient(List.of(recovering), cluster.rpc, ClientOptions.DEFAULTS, time, () -> {});
+
+        CompletableFuture<String> recovery =
+                client.adminAsync().operations().recover(FakeCluster.REPLICAS, false, false);
+        time.advance(durationMs);
+
+        assertThat(recovery).isCompleted();
+        assertThat(cluster.rpc.sent).containsOnlyOnce(recovering + " " + AdminRpcs.START_RECOVERY);
     }
 
     @Test
