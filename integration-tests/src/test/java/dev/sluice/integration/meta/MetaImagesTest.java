@@ -14,7 +14,9 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.wire.admin.AppStatus;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +93,10 @@ final class MetaImagesTest {
             int member = (leader + 1) % 3;
             // The first rejoin needs an image from the leader, whose images are corrupt.
             for (String damaged : List.of("raft-meta", "log_inprogress_.*", "image-[0-9]+", "member", "group")) {
+                // A member that has rejoined from the log fetches its image a little later.
+                await(damaged)
+                        .atMost(PATIENCE)
+                        .until(() -> !filesOf(member, damaged).isEmpty());
                 onebox.stopMetaServer(member);
                 String id = Files.readString(filesOf(member, "member").get(0)).strip();
                 assertThat(filesOf(member, damaged)).as(damaged).isNotEmpty();
@@ -127,6 +133,11 @@ final class MetaImagesTest {
             return files.filter(file -> !file.startsWith(root.resolve("damaged")))
                     .filter(file -> file.getFileName().toString().matches(pattern))
                     .toList();
+        } catch (UncheckedIOException e) {
+            if (e.getCause() instanceof NoSuchFileException) {
+                return filesOf(position, pattern); // the server has just renamed or deleted a file
+            }
+            throw e;
         }
     }
 
