@@ -19,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -363,8 +364,11 @@ class HttpEndpointsTest {
         String before = metric(replica, "rpc_server_header_errors_total{code=\"RPC_RRDB_RRDB_TTL\"}");
         assertThat(before).as("no such call yet").isEmpty();
         RawRpc.call(replica, "RPC_RRDB_RRDB_TTL", new dev.sluice.common.Gpid(77, 0));
-        assertThat(metric(replica, "rpc_server_header_errors_total{code=\"RPC_RRDB_RRDB_TTL\"}"))
-                .isEqualTo("1.0");
+        // A server counts a reply after sending it.
+        await().pollDelay(Duration.ZERO)
+                .until(
+                        () -> metric(replica, "rpc_server_header_errors_total{code=\"RPC_RRDB_RRDB_TTL\"}"),
+                        "1.0"::equals);
     }
 
     private static String metric(HostPort server, String name) throws Exception {

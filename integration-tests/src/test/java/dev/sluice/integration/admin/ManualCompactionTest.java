@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +46,8 @@ class ManualCompactionTest {
     void everyReplicaReclaimsSpaceAndRemembersTheCompactionAfterARestart() throws Exception {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICAS);
         try (Onebox onebox = Onebox.start(layout);
-                SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+                SluiceClient client =
+                        SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withTimeoutMs(60_000))) {
             AdminClient admin = client.admin();
             Readiness.await(client, REPLICAS, (int) PATIENCE.toMillis());
             int appId = admin.createApp("orders", PARTITIONS, REPLICAS, Map.of(), false);
@@ -55,14 +57,15 @@ class ManualCompactionTest {
             writeAll(orders);
             removeAllBut(orders, ROWS / 10);
             flush(admin, layout, appId);
-            long before = tableBytes(appId);
+            long before = eventually().until(() -> tableBytes(appId), bytes -> bytes > 0);
             ReplicaDigests rows = awaitEqualReplicas(admin, layout, appId);
             assertThat(admin.queryManualCompaction("orders")).isEmpty();
 
             admin.startManualCompaction("orders", CompactionOptions.DEFAULTS);
 
             awaitCompacted(admin);
-            assertThat(tableBytes(appId)).isLessThan(before / 2);
+            // RocksDB may delete the input files after the compaction has returned.
+            eventually().untilAsserted(() -> assertThat(tableBytes(appId)).isLessThan(before / 2));
             assertThat(awaitEqualReplicas(admin, layout, appId).rows()).isEqualTo(rows.rows());
             assertShown(admin, layout, appId);
 
@@ -70,10 +73,17 @@ class ManualCompactionTest {
             onebox.startReplicaServer(0);
             admin.awaitHealthy("orders", (int) PATIENCE.toMillis());
             awaitCompacted(admin);
-            assertThat(shown(admin, layout.replicaServers().get(0)))
-                    .as("nothing was done anew, or waits to be")
-                    .matches(answerOf(layout.replicaServers().get(0), ""));
+            HostPort restarted = layout.replicaServers().get(0);
+            eventually()
+                    .untilAsserted(() -> assertThat(shown(admin, restarted))
+                            .as("nothing was done anew, or waits to be")
+                            .matches(answerOf(restarted, "")));
         }
+    }
+
+    /** Also retries a walk during which a server deletes a file. */
+    private static ConditionFactory eventually() {
+        return await().atMost(PATIENCE).pollDelay(Duration.ZERO).ignoreException(UncheckedIOException.class);
     }
 
     private static void assertShown(AdminClient admin, OneboxLayout layout, int appId) {

@@ -56,7 +56,8 @@ final class RawRpc {
                 Answer answer = decode(reply.duplicate());
                 if (answer.name().equals("RPC_NEGOTIATION_ACK") && sequence(reply) == 8) {
                     other = true;
-                    socket.setSoTimeout(mine.isEmpty() ? SILENCE_MS : TIMEOUT_MS);
+                    // Only this call has no response. Any other may take long after the negotiation's.
+                    socket.setSoTimeout(code.equals("RPC_RRDB_RRDB_CLEAR_SCANNER") ? SILENCE_MS : TIMEOUT_MS);
                 } else {
                     mine = Optional.of(answer);
                 }

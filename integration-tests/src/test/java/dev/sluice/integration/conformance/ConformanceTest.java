@@ -46,7 +46,12 @@ class ConformanceTest {
 
     @BeforeAll
     void startCluster() throws IOException {
-        OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICA_SERVERS);
+        // No request is retried or rerouted, so the placement must outlast machine stalls.
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICA_SERVERS)
+                .with(Map.of(
+                        "meta_server.node_lease_ms", "20000",
+                        "meta_server.node_grace_ms", "22000",
+                        "replication.prepare_timeout_ms_for_secondaries", "20000"));
         onebox = Onebox.start(layout);
         client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS);
         await().atMost(30, TimeUnit.SECONDS).until(() -> {
@@ -143,7 +148,7 @@ class ConformanceTest {
                 }
             }
         } finally {
-            clearEnvs(app, desk);
+            clearEnvs(app);
             desk.wipe();
         }
     }
@@ -155,17 +160,27 @@ class ConformanceTest {
             envs.put(word.substring(0, equals), word.substring(equals + 1));
         }
         client.admin().setAppEnvs(app, envs);
+        awaitEnvsOnPrimary(app);
     }
 
-    private void clearEnvs(String app, CaseExecutor desk) {
+    private void clearEnvs(String app) {
         if (!app.equals("envs") || client.admin().app(app).getEnvs().isEmpty()) {
             return;
         }
         client.admin().clearAppEnvs(app, "");
-        // Env changes reach replicas asynchronously, so wait for them before the next case.
-        Operation probe = new Operation(List.of("put", "probe:s", "v", "@silent"));
+        awaitEnvsOnPrimary(app);
+    }
+
+    /** Env changes reach replicas asynchronously. The app has one partition. */
+    private void awaitEnvsOnPrimary(String app) {
+        Map<String, String> envs = client.admin().app(app).getEnvs();
+        AppPlacement place = place(app);
         await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(desk.perform(probe)).contains("error=0"));
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> client.admin().appInfo(place.primary(0)).stream()
+                        .filter(info -> info.getAppId() == place.appId())
+                        .anyMatch(info -> envs.equals(Objects.requireNonNullElse(info.getEnvs(), Map.of()))));
     }
 
     private static void check(String file, Case each, Line line, CaseExecutor desk) throws Exception {

@@ -115,7 +115,7 @@ final class ProtocolFuzz {
         Logger log = (Logger) LoggerFactory.getLogger("dev.sluice");
         log.addAppender(said);
         try (RawConnection steady = new RawConnection(steadyApp.primary(0))) {
-            while (System.nanoTime() < endNanos) {
+            while (System.nanoTime() < endNanos || next < rpcs.size()) {
                 HostPort server = servers.get(random.nextInt(servers.size()));
                 send(server, random.nextInt(8) == 0 ? noise() : messages.mutated(frame()));
                 sent++;

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -176,6 +175,12 @@ class AlertsTest {
     }
 
     private void loads() throws IOException {
+        // The schedule's first checkpoint would make the leader refuse a load.
+        await().atMost(60, TimeUnit.SECONDS)
+                .pollDelay(Duration.ZERO)
+                .until(
+                        () -> cluster.client().admin().checkpoints().query(APP),
+                        last -> last.isPresent() && last.get().isEnded());
         cluster.client().admin().setAppEnvs(APP, Map.of(MAX_AGE, "1"));
         expectWhen("no load", now -> isSettled(now) && now.sum("data_age_seconds") > 1, "SluiceLoadMissing");
         cluster.client().admin().setAppEnvs(APP, Map.of(MAX_AGE, "93600"));
@@ -274,10 +279,9 @@ class AlertsTest {
         promtool.expect("unwritable image directory", before, before, "SluiceMetaImagesFail");
 
         cluster.client().admin().setFunctionLevel(MetaFunctionLevel.FL_FREEZED);
-        try (Stream<Path> files = Files.walk(dataOf(2))) {
-            for (Path table :
-                    files.filter(file -> file.toString().endsWith(".sst")).toList()) {
-                Files.write(table, new byte[(int) Files.size(table)]);
+        for (Path file : LoadCluster.pathsBelow(dataOf(2))) {
+            if (file.toString().endsWith(".sst")) {
+                Files.write(file, new byte[(int) Files.size(file)]);
             }
         }
         cluster.command(cluster.servers().get(2), "replica.scrub", "start", "1");

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -78,16 +79,28 @@ final class Browser implements AutoCloseable {
                 .until(() -> Files.exists(port) && Files.readAllLines(port).size() == 2);
         URI tabs = URI.create("http://127.0.0.1:" + Files.readAllLines(port).get(0) + "/json/list");
         HttpClient http = HttpClient.newHttpClient();
-        JsonNode tab = JSON.readTree(
-                        http.send(HttpRequest.newBuilder(tabs).build(), HttpResponse.BodyHandlers.ofString())
-                                .body())
-                .get(0);
+        // The port may open before the first tab does.
+        JsonNode tab = await().atMost(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .pollDelay(Duration.ZERO)
+                .until(() -> findTab(http, tabs), Optional::isPresent)
+                .orElseThrow();
         socket = http.newWebSocketBuilder()
                 .buildAsync(URI.create(tab.get("webSocketDebuggerUrl").asText()), new MessageListener())
                 .get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
         for (String domain : List.of("Page", "Runtime", "Log")) {
             call(domain + ".enable", Map.of());
         }
+    }
+
+    private static Optional<JsonNode> findTab(HttpClient http, URI tabs) throws IOException, InterruptedException {
+        String targets = http.send(HttpRequest.newBuilder(tabs).build(), HttpResponse.BodyHandlers.ofString())
+                .body();
+        for (JsonNode target : JSON.readTree(targets)) {
+            if (target.path("type").asText().equals("page")) {
+                return Optional.of(target);
+            }
+        }
+        return Optional.empty();
     }
 
     /** Receives command responses and page errors. */

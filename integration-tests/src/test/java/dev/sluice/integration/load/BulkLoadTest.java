@@ -237,7 +237,7 @@ final class BulkLoadTest {
         cluster.limitBytesPerSecond(2_000);
         cluster.start(app);
         Map<String, Integer> highest = new TreeMap<>();
-        cluster.awaitStatus(app, status -> recordProgress(status, highest) > 0);
+        cluster.awaitStatus(app, status -> recordProgress(status, highest) > 0 && highest.size() == 3 * PARTITIONS);
         cluster.limitBytesPerSecond(0);
         cluster.awaitStatus(app, status -> recordProgress(status, highest) >= 0 && status.isEnded());
 
@@ -525,11 +525,11 @@ final class BulkLoadTest {
         cluster.create(other, 2);
         cluster.buildSet(app, PARTITIONS, ROWS, "loaded-");
         cluster.buildSet(other, 2, ROWS, "loaded-");
-        cluster.limitBytesPerSecond(20_000);
+        cluster.hold(LoadCluster.BEFORE_PUBLISH);
         cluster.start(app);
         cluster.start(other);
         assertThatThrownBy(() -> cluster.start(app)).hasMessageContaining("is already executing bulk load");
-        cluster.limitBytesPerSecond(0);
+        cluster.release(LoadCluster.BEFORE_PUBLISH);
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
         cluster.awaitEnd(other, BulkLoadStatus.BLS_SUCCEED);
         assertThat(cluster.rowsThatAllReplicasAgreeOn(other, 2)).isEqualTo(ROWS);

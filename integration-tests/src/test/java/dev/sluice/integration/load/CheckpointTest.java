@@ -489,7 +489,7 @@ final class CheckpointTest {
     void pausedCheckpointWaitsUntilResumed() throws Exception {
         fill(Map.of());
         assertThatThrownBy(() -> checkpoints().pause(app)).hasMessageContaining("no checkpoint of app '" + app + "'");
-        cluster.limitBytesPerSecond(20_000);
+        cluster.limitBytesPerSecond(1_000);
         checkpoints().start(app, backups.toString());
         checkpoints().pause(app);
         CheckpointStatus paused = checkpoints().query(app).orElseThrow();
@@ -649,12 +649,9 @@ final class CheckpointTest {
     }
 
     private static long filesIn(Path path) throws IOException {
-        if (!Files.exists(path)) {
-            return 0;
-        }
-        try (Stream<Path> all = Files.walk(path)) {
-            return all.filter(Files::isRegularFile).count();
-        }
+        return LoadCluster.pathsBelow(path).stream()
+                .filter(Files::isRegularFile)
+                .count();
     }
 
     @Test

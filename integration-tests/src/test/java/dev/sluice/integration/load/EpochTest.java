@@ -16,11 +16,11 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -167,32 +166,35 @@ final class EpochTest {
         cluster.start(app);
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
         cluster.buildSet(app, PARTITIONS, KEYS, "new-");
-        cluster.start(app);
         Table table = cluster.client().table(app);
-        Set<String> seen = new TreeSet<>();
+        cluster.hold(LoadCluster.BEFORE_PUBLISH);
+        try {
+            cluster.start(app);
+            assertThat(prefixAtCommittedEpoch(table)).isEqualTo("old-");
+        } finally {
+            cluster.release(LoadCluster.BEFORE_PUBLISH);
+        }
         await().atMost(60, TimeUnit.SECONDS)
                 .pollInterval(1, TimeUnit.MILLISECONDS)
-                .until(() -> {
-                    long epoch = ClientException.await(cluster.client().epochs().committed(List.of(app)));
-                    Set<String> prefixes = new TreeSet<>();
-                    for (int row = 0; row < KEYS; row++) {
-                        byte[] value = ClientException.await(
-                                        table.atEpoch(epoch).get(bytes(LoadCluster.key(row)), new byte[0]))
-                                .orElseThrow();
-                        prefixes.add(new String(value, StandardCharsets.UTF_8).replaceAll("[0-9]+$", ""));
-                    }
-                    assertThat(prefixes)
-                            .as("rows of one load at epoch %d", epoch)
-                            .hasSize(1);
-                    seen.addAll(prefixes);
-                    return seen.contains("new-");
-                });
-        assertThat(seen).contains("old-");
+                .until(() -> prefixAtCommittedEpoch(table), "new-"::equals);
         cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
         cluster.restartAll();
         assertThat(ClientException.await(table.get(bytes(LoadCluster.key(1)), new byte[0])))
                 .as("read when all servers have lost what they had of epochs")
                 .isPresent();
+    }
+
+    /** Asserts that all rows at the committed epoch are from one load, and returns the prefix of their values. */
+    private String prefixAtCommittedEpoch(Table table) {
+        long epoch = ClientException.await(cluster.client().epochs().committed(List.of(app)));
+        Set<String> prefixes = new TreeSet<>();
+        for (int row = 0; row < KEYS; row++) {
+            byte[] value = ClientException.await(table.atEpoch(epoch).get(bytes(LoadCluster.key(row)), new byte[0]))
+                    .orElseThrow();
+            prefixes.add(new String(value, StandardCharsets.UTF_8).replaceAll("[0-9]+$", ""));
+        }
+        assertThat(prefixes).as("rows of one load at epoch %d", epoch).hasSize(1);
+        return prefixes.iterator().next();
     }
 
     /** S3.7, S3.8: epochs advance automatically, and the interval can be changed at run time. */
@@ -203,7 +205,8 @@ final class EpochTest {
         cluster.client().admin().setAppEnvs(app, Map.of("replica.epoch_interval_ms", "100"));
         long first = awaitCommittedAfter(0);
         put(cluster.client().table(app), 1, 2);
-        long second = awaitCommittedAfter(awaitCommittedAfter(first));
+        // The next epoch to be committed may have begun before the write.
+        long second = awaitCommittedAfter(awaitCommittedAfter(committed(app)));
         assertThat(read(cluster.client().table(app).atEpoch(first), 1)).isEqualTo(1);
         assertThat(read(cluster.client().table(app).atEpoch(second), 1)).isEqualTo(2);
         cluster.client().admin().setAppEnvs(app, Map.of("replica.epoch_interval_ms", "0"));
@@ -228,18 +231,20 @@ final class EpochTest {
             cluster.client().admin().awaitHealthy(each, 60_000);
         }
         HostPort lost = primary(apps.get(0));
+        List<String> elsewhere =
+                apps.stream().filter(each -> !primary(each).equals(lost)).toList();
         cluster.onebox().stopReplicaServer(cluster.servers().indexOf(lost));
         long before = committed(apps.get(0));
-        for (String each : apps) {
-            if (!primary(each).equals(lost)) {
-                awaitCommittedAfter(each, committed(each) + 2_000);
-            }
+        for (String each : elsewhere) {
+            awaitCommittedAfter(each, committed(each) + 2_000);
         }
         assertThat(committed(apps.get(0))).isEqualTo(before);
-        assertThat(ClientException.await(cluster.client().epochs().query(List.of(apps.get(0))))
-                        .get(0)
-                        .behind())
-                .containsExactly(0);
+        await().pollDelay(Duration.ZERO)
+                .until(
+                        () -> ClientException.await(cluster.client().epochs().query(List.of(apps.get(0))))
+                                .get(0)
+                                .behind(),
+                        List.of(0)::equals);
         cluster.onebox().startReplicaServer(cluster.servers().indexOf(lost));
         awaitCommittedAfter(apps.get(0), before);
         apps.forEach(each -> cluster.client().admin().dropApp(each, 0));
@@ -314,18 +319,15 @@ final class EpochTest {
                 .contains(bytes("old-1"));
         assertThat(copies(epoch)).hasSize(cluster.servers().size());
         shell("release_epoch " + app + " " + epoch);
-        await().atMost(60, TimeUnit.SECONDS)
-                .ignoreException(UncheckedIOException.class)
-                .until(() -> copies(epoch).isEmpty());
+        await().atMost(60, TimeUnit.SECONDS).until(() -> copies(epoch).isEmpty());
     }
 
     /** The directories of an epoch's copies, in the order of their servers. */
     private static List<Path> copies(long epoch) throws IOException {
-        try (Stream<Path> paths = Files.walk(directory)) {
-            return paths.filter(path -> path.endsWith("epochs/" + epoch))
-                    .sorted()
-                    .toList();
-        }
+        return LoadCluster.pathsBelow(directory).stream()
+                .filter(path -> path.endsWith("epochs/" + epoch))
+                .sorted()
+                .toList();
     }
 
     private static void flipABitInEveryTable(Path copy) throws IOException {

@@ -393,10 +393,14 @@ final class LoadCluster implements AutoCloseable {
                 .sum();
     }
 
-    /** Lists all files and directories of the running servers, skipping any that are deleted during the walk. */
     private List<Path> onDisk() throws IOException {
+        return pathsBelow(onebox.layout().directory());
+    }
+
+    /** Lists all files and directories of a tree, skipping any that a running server deletes during the walk. */
+    static List<Path> pathsBelow(Path top) throws IOException {
         List<Path> found = new ArrayList<>();
-        Files.walkFileTree(onebox.layout().directory(), new SimpleFileVisitor<>() {
+        Files.walkFileTree(top, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
                 found.add(path);

@@ -46,7 +46,7 @@ final class LoadRestartTest {
     /** S4.7. */
     @Test
     void downloadsContinueWithoutAMetaServerAndWritesResumeWithTheLease() throws Exception {
-        cluster.limitBytesPerSecond(8_000);
+        cluster.limitBytesPerSecond(2_000);
         cluster.start(APP);
         await().atMost(20, TimeUnit.SECONDS).until(() -> cluster.stagedBytes() > 1_000);
         cluster.onebox().stopMetaServer(0);
@@ -193,6 +193,7 @@ final class LoadRestartTest {
     /** B.1: a server that was down during a cancel removes the load's files when it returns. */
     @Test
     void b1AServerThatWasAwayDuringACancelCleansUpWhenItIsBack() throws Exception {
+        cluster.hold(LoadCluster.BEFORE_PUBLISH);
         cluster.limitBytesPerSecond(8_000);
         cluster.start(APP);
         await().atMost(20, TimeUnit.SECONDS).until(() -> cluster.stagedBytes() > 10_000);

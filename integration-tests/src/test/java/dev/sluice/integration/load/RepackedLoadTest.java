@@ -6,11 +6,9 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,8 +47,8 @@ class RepackedLoadTest {
     }
 
     private static List<Path> tables(Path below) throws IOException {
-        try (Stream<Path> files = Files.walk(below)) {
-            return files.filter(path -> path.toString().endsWith(".sst")).toList();
-        }
+        return LoadCluster.pathsBelow(below).stream()
+                .filter(path -> path.toString().endsWith(".sst"))
+                .toList();
     }
 }

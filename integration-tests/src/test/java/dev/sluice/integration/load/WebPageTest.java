@@ -8,6 +8,7 @@ import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -77,19 +78,17 @@ final class WebPageTest {
         cluster.servers().forEach(server -> cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "0"));
         cluster.start("orders");
         awaitText("#running", "waiting for a download slot");
-        assertThat(browser.evaluate("document.querySelectorAll('#running .replicas progress').length"))
-                .isEqualTo("6");
+        awaitValue("replicas", "document.querySelectorAll('#running .replicas progress').length", "6");
         assertThat(text("#running")).contains("orders: load", "Partition 1: downloading", MARKUP);
         assertThat(browser.evaluate("document.getElementById('markup')")).isEqualTo("null");
         cluster.create("events", 16);
         cluster.buildSet("events", 16, 100, "v");
         cluster.start("events");
         awaitText("#running", "16 partitions (0-15)");
-        assertThat(
-                        browser.evaluate(
-                                "document.querySelector('#running').textContent.split('waiting for a download slot').length - 1"))
-                .as("one note for each load")
-                .isEqualTo("2");
+        awaitValue(
+                "one note for each load",
+                "document.querySelector('#running').textContent.split('waiting for a download slot').length - 1",
+                "2");
         saveScreenshot("wide");
         browser.show(360, 740, false);
         saveScreenshot("phone-loading");
@@ -173,6 +172,13 @@ final class WebPageTest {
     private void awaitText(String selector, String wanted) {
         await().atMost(20, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(text(selector)).contains(wanted));
+    }
+
+    private void awaitValue(String what, String expression, String wanted) {
+        await().atMost(20, TimeUnit.SECONDS)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(
+                        () -> assertThat(browser.evaluate(expression)).as(what).isEqualTo(wanted));
     }
 
     private void saveScreenshot(String name) throws Exception {

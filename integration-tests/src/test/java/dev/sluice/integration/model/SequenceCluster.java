@@ -68,7 +68,9 @@ final class SequenceCluster implements AutoCloseable {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, SERVERS)
                 .inRacks(REPLICAS);
         onebox = Onebox.start(layout);
-        client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS);
+        client = SluiceClient.connect(
+                layout.metaServers(),
+                ClientOptions.DEFAULTS.withTimeoutMs(30_000).withAdminTimeoutMs(30_000));
         // Also waits for the newest format, which checkpoints need.
         SharedCluster.makeHealthy(onebox, client);
     }

@@ -266,7 +266,8 @@ class AccessTest {
                 Socket next = new Socket(replica.host(), replica.port());
                 strangers.add(next);
                 next.getOutputStream().write('T');
-                next.setSoTimeout(200);
+                // The sixth exceeds the limit, so it must be closed, however late.
+                next.setSoTimeout(strangers.size() < 16 ? 200 : 10_000);
                 return isClosed(next);
             });
             assertThat(strangers).hasSizeBetween(11, 16);
