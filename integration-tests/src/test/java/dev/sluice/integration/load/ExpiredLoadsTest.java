@@ -16,26 +16,23 @@ import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The disk space of loaded rows returns once they expire, in an app that no client writes to. */
 @Tag("long")
 @Timeout(300)
 class ExpiredLoadsTest {
-    private static final String APP = "sessions";
     private static final int ROWS = 20_000;
     private static final int VALUE_BYTES = 500;
     private static final int TTL_SECONDS = 10;
@@ -43,48 +40,52 @@ class ExpiredLoadsTest {
     @TempDir
     private Path directory;
 
-    @ParameterizedTest
-    @EnumSource(
-            value = LoadMode.class,
-            names = {"MERGE", "REPLACE", "BEHIND"})
-    void diskSpaceIsReclaimedAutomatically(LoadMode mode) throws Exception {
+    /** The apps expire side by side, because each takes most of a minute. */
+    @Test
+    void diskSpaceIsReclaimedAutomaticallyInEveryMode() throws Exception {
         Map<String, String> options =
                 Map.of("replication.expired_rows_interval_seconds", "1", "replication.expired_rows_keep_seconds", "0");
         try (LoadCluster cluster = new LoadCluster(directory, options)) {
-            // The snapshot of the load's epoch holds its rows for 30 s after the next epoch, or else for 10 minutes.
-            cluster.create(
-                    APP,
-                    1,
-                    Map.of(
-                            "replica.epoch_interval_ms",
-                            "1000",
-                            "rocksdb.allow_ingest_behind",
-                            Boolean.toString(mode == LoadMode.BEHIND)));
-            buildSet();
+            for (LoadMode mode : List.of(LoadMode.MERGE, LoadMode.REPLACE, LoadMode.BEHIND)) {
+                String app = mode.name().toLowerCase(Locale.ROOT);
+                // The snapshot of the load's epoch holds its rows for 30 s after the next epoch, or else for 10
+                // minutes.
+                cluster.create(
+                        app,
+                        1,
+                        Map.of(
+                                "replica.epoch_interval_ms",
+                                "1000",
+                                "rocksdb.allow_ingest_behind",
+                                Boolean.toString(mode == LoadMode.BEHIND)));
+                buildSet(app);
 
-            cluster.start(APP, mode);
-            cluster.awaitEnd(APP, BulkLoadStatus.BLS_SUCCEED);
+                cluster.start(app, mode);
+                cluster.awaitEnd(app, BulkLoadStatus.BLS_SUCCEED);
+            }
 
-            long loadedBytes = (long) LoadCluster.REPLICA_SERVERS * ROWS * VALUE_BYTES;
-            await().atMost(100, TimeUnit.SECONDS)
-                    .ignoreException(UncheckedIOException.class)
-                    .untilAsserted(() -> assertThat(sstBytes()).isLessThan(loadedBytes / 10));
+            long bytesOfOneLoad = (long) LoadCluster.REPLICA_SERVERS * ROWS * VALUE_BYTES;
+            await().atMost(100, TimeUnit.SECONDS).untilAsserted(() -> {
+                List<Path> tables = tables();
+                assertThat(tables.stream()
+                                .mapToLong(file -> file.toFile().length())
+                                .sum())
+                        .as("%s", tables)
+                        .isLessThan(bytesOfOneLoad / 10);
+            });
         }
     }
 
-    /** Fails if a compaction deletes a file during the walk. */
-    private long sstBytes() throws IOException {
-        try (Stream<Path> files = Files.walk(directory.resolve("cluster"))) {
-            return files.filter(file -> file.toString().endsWith(".sst"))
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        }
+    private List<Path> tables() throws IOException {
+        return LoadCluster.pathsBelow(directory.resolve("cluster")).stream()
+                .filter(file -> file.toString().endsWith(".sst"))
+                .toList();
     }
 
-    private void buildSet() throws Exception {
+    private void buildSet(String app) throws Exception {
         Path temporary = Files.createDirectories(directory.resolve("tmp"));
-        BuildOptions options = BuildOptions.of(new BulkLoadInfo(0, APP, 1), temporary, System.currentTimeMillis());
-        FileSetLocation location = new FileSetLocation(directory.resolve("sets").toString(), "c", APP);
+        BuildOptions options = BuildOptions.of(new BulkLoadInfo(0, app, 1), temporary, System.currentTimeMillis());
+        FileSetLocation location = new FileSetLocation(directory.resolve("sets").toString(), "c", app);
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")))) {
             new FileSetBuilder(stores.require("local"), location, options)
                     .build(new ExpiringRows(), new StopSignal(), progress -> {});
