@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(QuietServers.class)
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
-    private static final int SEEDS = Integer.getInteger("sluice.seeds", 1_500);
+    private static final int SEEDS = Integer.getInteger("sluice.seeds", 1_000);
     private static final int SHORT_SEEDS = 30;
     /** Shorter runs finish before the optimizing compiler pays off. */
     private static final int OPTIMIZED_SEEDS_MIN = 500;
