@@ -137,14 +137,22 @@ final class ProcessCluster implements AutoCloseable {
                 .until(() -> admin().queryBulkLoad(APP), wanted);
     }
 
-    /** Waits until every partition has all its replicas, and they have the same data. */
+    /** Waits until every partition has all its members, and they have the same data. */
     ReplicaDigests awaitEqualReplicas() {
         return await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(100))
                 .ignoreException(ClientException.class)
                 .until(
                         () -> ReplicaDigests.of(admin(), layout.replicaServers(), appId, partitions),
-                        digests -> digests.faults(REPLICAS).isEmpty());
+                        digests -> digests.faults(REPLICAS).isEmpty() && areMembers(digests));
+    }
+
+    /** A restarted server reports digests before it has registered, and before it has applied the end of its logs. */
+    private static boolean areMembers(ReplicaDigests digests) {
+        return digests.byPartition().values().stream()
+                .flatMap(List::stream)
+                .map(ReplicaDigests.Entry::role)
+                .allMatch(role -> role.equals("PRIMARY") || role.equals("SECONDARY"));
     }
 
     /** Waits until no replica keeps files that were fetched for a load. */
