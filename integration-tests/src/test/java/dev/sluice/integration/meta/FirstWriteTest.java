@@ -21,14 +21,22 @@ final class FirstWriteTest {
     private static final int PARTITIONS = 16;
     private static final int TIMEOUT_MS = 10_000;
 
+    /** The meta leader waits for the primaries only for a part of the request's timeout, and then replies anyway. */
+    private static final ClientOptions PATIENT =
+            ClientOptions.DEFAULTS.withAttemptTimeoutMs(20_000).withAdminTimeoutMs(60_000);
+
+    /** A write is refused if a stall of the machine has let the lease expire. */
+    private static final Map<String, String> LONG_LEASE =
+            Map.of("meta_server.node_lease_ms", "60000", "meta_server.node_grace_ms", "61000");
+
     @TempDir
     private Path directory;
 
     @Test
     void theFirstWriteAfterCreateAndAfterRecallSucceeds() throws Exception {
-        OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, REPLICAS);
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, REPLICAS).with(LONG_LEASE);
         try (Onebox onebox = Onebox.start(layout);
-                SluiceClient administrator = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+                SluiceClient administrator = SluiceClient.connect(layout.metaServers(), PATIENT)) {
             Readiness.await(administrator, REPLICAS, 60_000);
             for (int i = 0; i < 5; i++) {
                 String app = "orders" + i;

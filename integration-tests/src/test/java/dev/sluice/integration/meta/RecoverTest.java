@@ -65,7 +65,11 @@ final class RecoverTest {
                                 assertThat(refused)
                                         .hasMessageContaining("no recent report from these nodes: [127.0.0.1:1]");
                             }));
-            assertThat(Readiness.isUnderRecovery(client, 20_000)).isTrue();
+            // A call is retried until its deadline, and may then end with a timeout, so several calls must fit.
+            try (SluiceClient probe =
+                    SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withAdminTimeoutMs(500))) {
+                assertThat(Readiness.isUnderRecovery(probe, PATIENCE_MS)).isTrue();
+            }
             String hint = client.admin().operations().recover(with(layout, absent), true, false);
             assertThat(Readiness.isUnderRecovery(client, 20_000)).isFalse();
             assertThat(hint).contains("skipped nodes");
@@ -92,9 +96,9 @@ final class RecoverTest {
     }
 
     private static SluiceClient connect(OneboxLayout layout) {
-        return SluiceClient.connect(
-                layout.metaServers(),
-                ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000));
+        // A second attempt of a slow recovery would be refused, because the first has created the cluster.
+        ClientOptions patient = ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000);
+        return SluiceClient.connect(layout.metaServers(), patient.withAttemptTimeoutMs(20_000));
     }
 
     private static byte[] bytes(String text) {
