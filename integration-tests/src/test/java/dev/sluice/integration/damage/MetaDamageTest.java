@@ -19,7 +19,9 @@ import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.admin.AppStatus;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,6 +82,8 @@ final class MetaDamageTest {
                 .with(Map.of("meta_server.raft_election_timeout_ms", "500"));
         onebox = Onebox.start(layout);
         connect();
+        // A majority commits without the slowest member, which may have no journal yet.
+        awaitApplied("start");
     }
 
     private void connect() throws Exception {
@@ -231,15 +235,19 @@ final class MetaDamageTest {
     private void awaitRepair(String damage) {
         awaitMembers(damage);
         createApp();
+        awaitApplied(damage);
+        assertThat(admin.listApps(AppStatus.AS_AVAILABLE))
+                .extracting(app -> app.getAppName())
+                .containsAll(apps);
+    }
+
+    private void awaitApplied(String what) {
         for (int member : members()) {
-            awaiting(damage)
+            awaiting(what)
                     .untilAsserted(() -> assertThat(apps)
                             .allMatch(
                                     app -> onebox.metaState(member).findApp(app).isPresent()));
         }
-        assertThat(admin.listApps(AppStatus.AS_AVAILABLE))
-                .extracting(app -> app.getAppName())
-                .containsAll(apps);
     }
 
     private void awaitMembers(String damage) {
@@ -268,9 +276,12 @@ final class MetaDamageTest {
         for (int member : members()) {
             before.addAll(files(member, FileKind.BOTH_IMAGES));
         }
-        awaiting("image")
-                .until(() ->
-                        ask(leader(), "meta.checkpoint").path("error").asText().equals("ok"));
+        // Only a request that names the writer is journaled before the reply, and so survives a change of the leader.
+        awaiting("image").until(() -> {
+            int leader = leader();
+            String writer = layout.metaServers().get((leader + 1) % 3).toString();
+            return ask(leader, "meta.checkpoint", writer).path("error").asText().equals("ok");
+        });
         for (int member : members()) {
             awaiting("image").until(() -> !before.containsAll(files(member, FileKind.BOTH_IMAGES)));
         }
@@ -326,6 +337,11 @@ final class MetaDamageTest {
             try (Stream<Path> files = Files.walk(dataDirectory(member).resolve(name))) {
                 files.filter(file -> file.getFileName().toString().matches(kind.pattern))
                         .forEach(found::add);
+            } catch (UncheckedIOException e) {
+                if (e.getCause() instanceof NoSuchFileException) {
+                    return files(member, kind); // the server has just renamed or deleted a file
+                }
+                throw e;
             }
         }
         found.sort(Comparator.<Path>comparingInt(file -> file.toString().length())
@@ -347,8 +363,8 @@ final class MetaDamageTest {
                 .indexOf(HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", "")));
     }
 
-    private JsonNode ask(int member, String command) throws IOException {
-        return JSON.readTree(admin.remoteCommand(layout.metaServers().get(member), command, List.of()));
+    private JsonNode ask(int member, String command, String... arguments) throws IOException {
+        return JSON.readTree(admin.remoteCommand(layout.metaServers().get(member), command, List.of(arguments)));
     }
 
     private static ConditionFactory awaiting(String what) {
