@@ -17,8 +17,6 @@ import dev.sluice.meta.journal.QuorumLossRecovery;
 import dev.sluice.wire.admin.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,8 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real meta servers found a group of three, or replace it. */
 class GroupFoundingTest {
-    private static final int RAFT_PORT_OFFSET = 1_000;
-
     @TempDir
     private Path directory;
 
@@ -41,17 +37,9 @@ class GroupFoundingTest {
     private final List<MetaServer> running = new ArrayList<>();
 
     @BeforeEach
-    void choosePorts() throws IOException {
+    void choosePorts() {
         while (ports.size() < 3) {
-            try (ServerSocket clients = listen(0);
-                    ServerSocket raft = listen(clients.getLocalPort() + RAFT_PORT_OFFSET)) {
-                if (!ports.contains(raft.getLocalPort() - RAFT_PORT_OFFSET)) {
-                    ports.add(clients.getLocalPort());
-                }
-            } catch (IOException | IllegalArgumentException e) {
-                // The Raft port is in use; try another pair.
-                assertThat(e).isNotNull();
-            }
+            ports.add(UnusedPorts.next());
         }
     }
 
@@ -164,13 +152,9 @@ class GroupFoundingTest {
                 Map.of(
                         "apps.meta.host", "127.0.0.1",
                         "apps.meta.ports", Integer.toString(ports.get(position)),
-                        "meta_server.raft_port_offset", Integer.toString(RAFT_PORT_OFFSET),
+                        "meta_server.raft_port_offset", Integer.toString(UnusedPorts.OFFSET),
                         "meta_server.server_list", serverList(),
                         "meta_server.data_dir",
                                 directory.resolve("meta-" + position).toString()));
-    }
-
-    private static ServerSocket listen(int port) throws IOException {
-        return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 }

@@ -5,12 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.GroupMembership.Member;
 import dev.sluice.meta.journal.JournalContract.RecordingListener;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,9 +51,9 @@ class GroupMembershipTest {
     }
 
     @BeforeEach
-    void start() throws IOException {
+    void start() {
         for (int i = 0; i < 4; i++) {
-            list.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), freePort()));
+            list.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), UnusedPorts.next()));
         }
         for (int i = 0; i < 3; i++) {
             open(i, list.subList(0, 3)).start();
@@ -228,7 +227,7 @@ class GroupMembershipTest {
         close(follower);
 
         List<RatisOptions.Member> onlyItself =
-                List.of(list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), freePort()));
+                List.of(list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), UnusedPorts.next()));
         Opened restarted = open(0, onlyItself, follower.directory());
         restarted.start();
 
@@ -369,11 +368,5 @@ class GroupMembershipTest {
 
     private int position(HostPort address) {
         return address.port() - 34601;
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }

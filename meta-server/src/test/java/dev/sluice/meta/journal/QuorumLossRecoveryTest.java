@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.JournalContract.RecordingListener;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
@@ -16,8 +17,6 @@ import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,11 +35,9 @@ class QuorumLossRecoveryTest {
     private final List<RatisJournal> open = new ArrayList<>();
 
     @BeforeEach
-    void choosePorts() throws IOException {
+    void choosePorts() {
         for (int i = 0; i < 3; i++) {
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                members.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), free.getLocalPort()));
-            }
+            members.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), UnusedPorts.next()));
         }
     }
 

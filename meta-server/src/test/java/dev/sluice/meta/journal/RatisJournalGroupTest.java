@@ -5,11 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +53,7 @@ class RatisJournalGroupTest extends JournalGroupContract {
             return true;
         });
         for (int i = 0; i < 3; i++) {
-            members.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), freePort()));
+            members.add(new RatisOptions.Member(new HostPort("127.0.0.1", 34601 + i), UnusedPorts.next()));
         }
         for (int i = 0; i < 3; i++) {
             start(relativeDirectory().resolve("m" + i), i);
@@ -177,14 +176,6 @@ class RatisJournalGroupTest extends JournalGroupContract {
                     throw new IllegalStateException("the sender gave up", e);
                 }
             }
-        }
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new AssertionError(e);
         }
     }
 }

@@ -7,14 +7,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
 import dev.sluice.meta.state.ClusterRecord.FunctionLevelSet;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -223,10 +222,10 @@ class RatisJournalTest extends JournalContract {
     }
 
     @Test
-    void groupOfThreeFailsOverWithoutDataLoss() throws IOException {
+    void groupOfThreeFailsOverWithoutDataLoss() {
         List<RatisOptions.Member> members = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            members.add(member(34601 + i, freePort()));
+            members.add(member(34601 + i, UnusedPorts.next()));
         }
         List<Journal> journals = new ArrayList<>();
         List<RecordingListener> heard = new ArrayList<>();
@@ -273,12 +272,6 @@ class RatisJournalTest extends JournalContract {
 
     private static RatisOptions.Member member(int port, int raftPort) {
         return new RatisOptions.Member(new HostPort("127.0.0.1", port), raftPort);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private static Set<String> raftThreads() {
