@@ -60,6 +60,11 @@ class GroupMembershipTest {
         }
         proposer = CompletableFuture.runAsync(this::propose);
         awaitCommittedEntries(20);
+        // The vote of a member that has stored nothing yet does not count.
+        await().pollDelay(Duration.ZERO)
+                .atMost(PATIENCE)
+                .until(() ->
+                        running.stream().noneMatch(each -> each.heard().entries.isEmpty()));
     }
 
     @AfterEach
@@ -86,7 +91,8 @@ class GroupMembershipTest {
         change(leader -> leader.handOverTo(another(first)));
         await().atMost(PATIENCE).until(() -> !leader().equals(first));
         change(leader -> leader.remove(find(leader, first.address())));
-        await().atMost(PATIENCE).until(() -> first.heard().log.stream().anyMatch(each -> each.startsWith("failed")));
+        await().atMost(PATIENCE)
+                .until(() -> List.copyOf(first.heard().log).stream().anyMatch(each -> each.startsWith("failed")));
         close(first);
         awaitMembers(3);
         awaitCommittedEntries(20);
@@ -226,8 +232,8 @@ class GroupMembershipTest {
         int position = position(follower.address());
         close(follower);
 
-        List<RatisOptions.Member> onlyItself =
-                List.of(list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), UnusedPorts.next()));
+        List<RatisOptions.Member> onlyItself = List.of(
+                list.get(position), new RatisOptions.Member(new HostPort("127.0.0.1", 34699), UnusedPorts.next()));
         Opened restarted = open(0, onlyItself, follower.directory());
         restarted.start();
 

@@ -103,8 +103,8 @@ abstract class JournalContract {
 
         @Override
         public void onLeading(long term) {
-            log.add("leading");
             terms.add(term);
+            log.add("leading");
         }
 
         @Override

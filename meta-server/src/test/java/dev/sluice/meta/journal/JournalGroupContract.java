@@ -37,8 +37,7 @@ abstract class JournalGroupContract {
     @Test
     void isolatedLeaderLosesItsLeaseOnExpiry() {
         long leaseMs = start();
-        until(() -> leader() >= 0);
-        int old = leader();
+        int old = awaitLeader();
         assertThat(journals.get((old + 1) % 3).isLeaderLeaseValid()).isFalse();
         // The vote of a member that has stored nothing yet does not count.
         var unused = journals.get(old).propose(JournalContract.bytes("one"));
@@ -47,8 +46,7 @@ abstract class JournalGroupContract {
         cutOff(old);
         pass(leaseMs);
         assertThat(journals.get(old).isLeaderLeaseValid()).isFalse();
-        until(() -> leader() >= 0);
-        assertThat(leader()).isNotEqualTo(old);
+        assertThat(awaitLeader()).isNotEqualTo(old);
 
         heal();
         until(() -> heard.get(old).log.contains("lost"));
@@ -59,8 +57,7 @@ abstract class JournalGroupContract {
     @Test
     void laggingMemberGetsAnImageAndLaterEntries() throws IOException {
         start();
-        until(() -> leader() >= 0);
-        int leader = leader();
+        int leader = awaitLeader();
         int away = (leader + 1) % 3;
         var first = journals.get(leader).propose(JournalContract.bytes("one"));
         until(() -> heard.stream().allMatch(each -> each.entries.contains("one")));
@@ -99,12 +96,20 @@ abstract class JournalGroupContract {
     @Test
     void leaderWithAQuorumKeepsItsLease() {
         long leaseMs = start();
-        until(() -> leader() >= 0);
-        int first = leader();
+        int first = awaitLeader();
         pass(10 * leaseMs);
-        until(() -> leader() >= 0);
-        assertThat(leader()).isEqualTo(first);
+        assertThat(awaitLeader()).isEqualTo(first);
         assertThat(heard.get(first).log).containsExactly("leading");
+    }
+
+    /** Returns the member that was seen with the lease, which may have lapsed again by now. */
+    final int awaitLeader() {
+        int[] found = {-1};
+        until(() -> {
+            found[0] = leader();
+            return found[0] >= 0;
+        });
+        return found[0];
     }
 
     /** The member that holds the lease, -1 for none. */

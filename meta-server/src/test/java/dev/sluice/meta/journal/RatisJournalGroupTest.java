@@ -93,7 +93,9 @@ class RatisJournalGroupTest extends JournalGroupContract {
 
     @Override
     boolean isForgotten(int member) {
-        try (Stream<Path> files = Files.walk(directory.resolve("m" + member))) {
+        Path home = directory.resolve("m" + member);
+        // Files.walk would fail on a file that the journal deletes meanwhile.
+        try (Stream<Path> files = Files.list(home.resolve(GroupId.of(home).getUuid() + "/current"))) {
             return files.noneMatch(file -> file.getFileName().toString().startsWith("log_0-"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -103,8 +105,9 @@ class RatisJournalGroupTest extends JournalGroupContract {
     @Test
     void groupSurvivesAReorderedServerList() {
         start();
-        until(() -> leader() >= 0);
-        journals.get(leader()).propose(new byte[] {7}).join();
+        journals.get(awaitLeader()).propose(new byte[] {7}).join();
+        // A member that has not stored the configuration yet would take it from the reordered list.
+        until(() -> heard.stream().noneMatch(each -> each.entries.isEmpty()));
         journals.forEach(Journal::close);
         journals.clear();
         heard.clear();
@@ -114,8 +117,7 @@ class RatisJournalGroupTest extends JournalGroupContract {
             start(directory.resolve("m" + (2 - i)), i);
         }
 
-        until(() -> leader() >= 0);
-        HostPort leads = members.get(leader()).clients();
+        HostPort leads = members.get(awaitLeader()).clients();
         for (int i = 0; i < 3; i++) {
             int member = i;
             until(() -> journals.get(member).findLeader().equals(Optional.of(leads)));

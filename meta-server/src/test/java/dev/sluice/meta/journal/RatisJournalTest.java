@@ -16,6 +16,7 @@ import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -154,7 +155,9 @@ class RatisJournalTest extends JournalContract {
     }
 
     private long logBytes() throws IOException {
-        try (Stream<Path> files = Files.walk(directory.resolve("m0"))) {
+        Path home = directory.resolve("m0");
+        // Files.walk would fail on a file that the journal deletes meanwhile.
+        try (Stream<Path> files = Files.list(home.resolve(GroupId.of(home).getUuid() + "/current"))) {
             return files.filter(file -> file.getFileName().toString().startsWith("log_"))
                     .mapToLong(file -> file.toFile().length())
                     .sum();
@@ -246,6 +249,10 @@ class RatisJournalTest extends JournalContract {
                             .findLeader()
                             .equals(Optional.of(members.get(first).clients())));
 
+            // The vote of a member that has stored nothing yet does not count.
+            await().pollDelay(Duration.ZERO)
+                    .atMost(20, SECONDS)
+                    .until(() -> heard.stream().allMatch(each -> each.entries.contains("one")));
             journals.get(first).close();
             int second = leader(heard, first);
             assertThat(settle(journals.get(second).propose(bytes("two")))).isInstanceOf(ProposeOutcome.Committed.class);
