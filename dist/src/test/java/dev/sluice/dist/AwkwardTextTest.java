@@ -70,7 +70,9 @@ final class AwkwardTextTest {
         String restored = "@" + "日".repeat(84) + "ü";
         String checkpoints = home.resolve("checkpoints").toString();
         try (Onebox onebox = Onebox.start(layout);
-                SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+                SluiceClient client = SluiceClient.connect(
+                        layout.metaServers(),
+                        ClientOptions.DEFAULTS.withTimeoutMs(TIMEOUT_MS).withAdminTimeoutMs(TIMEOUT_MS))) {
             Readiness.await(client, 1, TIMEOUT_MS);
             Readiness.awaitNewestFormat(client, TIMEOUT_MS, () -> {});
             shell(meta, "create first -p 1 -r 1").succeeded();

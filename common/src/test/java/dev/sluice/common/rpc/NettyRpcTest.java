@@ -13,6 +13,7 @@ import dev.sluice.wire.WireLong;
 import dev.sluice.wire.data.ReadResponse;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -127,6 +128,8 @@ class NettyRpcTest {
 
     @Test
     void aRequestWithoutReplyInTimeTimesOutAndALateReplyIsDropped() throws Exception {
+        // A request that times out before the connection is established is never sent.
+        client.call(address, DataRpcs.GET, HEADER, key(0)).join();
         CompletableFuture<ReadResponse> late = callHeld(50);
 
         assertThat(errorOf(late)).isEqualTo(ErrorCode.ERR_TIMEOUT);
@@ -180,6 +183,8 @@ class NettyRpcTest {
         CompletableFuture<ReadResponse> hasty = callHeld(200);
 
         assertThat(errorOf(hasty)).isEqualTo(ErrorCode.ERR_TIMEOUT);
+        // If both are due at once, the timeout is reported first.
+        await().pollDelay(Duration.ZERO).until(() -> silences.get() > 0);
         assertThat(silences).hasValue(1);
         assertThat(waiting).isNotDone();
         takeHeld().reply(new ReadResponse());

@@ -15,7 +15,6 @@ import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** The client requests for loads and the exact messages of their replies. */
@@ -76,9 +75,7 @@ final class LoadHandlersTest extends LoadLeaderFixture {
     void progressIsSeenByTheNextQuery() throws Exception {
         startAndAwaitDirective();
         report(0, MemberPhase.DOWNLOADING);
-        await().atMost(200, TimeUnit.MILLISECONDS)
-                .pollInterval(5, TimeUnit.MILLISECONDS)
-                .until(() -> query().getBulkLoadStates().get(0).size() == 3);
+        assertThat(query().getBulkLoadStates().get(0)).hasSize(3);
         assertThat(Objects.requireNonNull(query().getBulkLoadStates().get(0).get(Wire.address(N2)))
                         .getDownloadProgress())
                 .isEqualTo(40);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
-import dev.sluice.common.time.ThreadEventLoop;
+import dev.sluice.common.time.testing.VirtualTime;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -21,8 +21,8 @@ class ManifestReaderTest {
         BlockStores stores = new BlockStores(
                 List.of(BlockService.of("stuck", "local_service", ""), BlockService.of("sound", "local_service", "")));
         CountDownLatch end = new CountDownLatch(1);
+        VirtualTime timer = new VirtualTime();
         try (stores;
-                ThreadEventLoop timer = new ThreadEventLoop("timer");
                 StoreThreads threads = new StoreThreads();
                 ManifestReader reader = new ManifestReader(stores, 300, 500, timer, threads)) {
             CompletableFuture<Boolean> last = new CompletableFuture<>();
@@ -35,6 +35,7 @@ class ManifestReaderTest {
             assertThat(reader.callStore("sound", "orders", "bulk_load_info", () -> "here")
                             .get(10, TimeUnit.SECONDS))
                     .isEqualTo("here");
+            timer.advance(300);
             CompletableFuture<Boolean> waiting = last;
             assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
                     .hasMessageContaining("block service 'stuck' did not answer within 300 ms");

@@ -323,14 +323,15 @@ class DownloaderTest {
     @Test
     void atMostOneWindowIsFetchedAgainAfterAStop() throws Exception {
         byte[] content = storeFile("1.sst", FILE_BYTES);
-        throttle.setBytesPerSecondMax(4_000_000);
         int stops = 0;
         while (true) {
-            long readBefore = store.bytesRead("p/1.sst");
+            // The first attempt is too slow to complete before it is stopped.
+            throttle.setBytesPerSecondMax(stops == 0 ? 100_000 : 4_000_000);
+            long stopAfter = stops == 0 ? 0 : store.bytesRead("p/1.sst") + 150_000;
             Download download = start();
             await().pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(1))
-                    .until(() -> store.bytesRead("p/1.sst") > readBefore + 150_000
+                    .until(() -> store.bytesRead("p/1.sst") > stopAfter
                             || download.outcome().isDone());
             download.stop();
             if (download.outcome().get(20, TimeUnit.SECONDS) instanceof DownloadOutcome.Complete) {

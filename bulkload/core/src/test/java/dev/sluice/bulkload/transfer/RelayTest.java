@@ -12,6 +12,7 @@ import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,6 +46,7 @@ class RelayTest {
     private final byte[] content = new byte[FILE_BYTES];
     private Manifest manifest = new Manifest(List.of());
     private final Map<HostPort, Member> members = new HashMap<>();
+    private final RelayClock relayClock = new RelayClock();
     private final Member first = new Member(34801);
     private final Member second = new Member(34802);
     private final Member third = new Member(34803);
@@ -66,6 +69,7 @@ class RelayTest {
         second.place = new DownloadSource.Behind(first.self);
         third.place = new DownloadSource.Behind(second.self);
         first.throttle.setBytesPerSecondMax(SLOW);
+        relayClock.stepMs = 0;
         Download one = first.start();
         Download two = second.start();
         Download three = third.start();
@@ -86,10 +90,12 @@ class RelayTest {
     void aBrokenRelayResumesFromTheStore() throws Exception {
         second.place = new DownloadSource.Behind(first.self);
         first.throttle.setBytesPerSecondMax(SLOW);
+        relayClock.stepMs = 0;
         Download one = first.start();
         Download two = second.start();
         await().until(() -> two.progress().bytesRelayed() > 0);
         one.stop();
+        relayClock.stepMs = PATIENCE_MS;
         assertThat(two.outcome().get(20, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Complete.class);
         assertThat(second.staged()).hasBinaryContent(content);
         assertThat(two.progress().bytesFetched())
@@ -145,6 +151,22 @@ class RelayTest {
                 .isZero();
     }
 
+    /** Advances by one step at each reading, so that a slow machine cannot make a member give up on its predecessor. */
+    private static final class RelayClock implements Clock {
+        private final AtomicLong nowMs = new AtomicLong();
+        private volatile long stepMs = PATIENCE_MS;
+
+        @Override
+        public long nowMs() {
+            return nowMs.addAndGet(stepMs);
+        }
+
+        @Override
+        public long wallMs() {
+            return nowMs.get();
+        }
+    }
+
     private final class Member {
         private final HostPort self;
         private final TransferThrottle throttle = TransferThrottle.unlimited(new SystemClock());
@@ -178,7 +200,7 @@ class RelayTest {
             return downloader.start(
                     new PartitionSource(store, "p"),
                     manifest,
-                    new GroupRelay(() -> place, this::ask, new SystemClock(), PATIENCE_MS),
+                    new GroupRelay(() -> place, this::ask, relayClock, PATIENCE_MS),
                     mine,
                     false,
                     progress -> {});

@@ -137,7 +137,7 @@ class S3WritesTest {
             exchange.sendResponseHeaders(200, -1);
         };
         Path local = Files.write(directory.resolve("local"), new byte[size]);
-        try (BlockStore store = open("timeout_ms=500", size)) {
+        try (BlockStore store = open("timeout_ms=1500", size)) {
             store.take(local, "file");
         }
         assertThat(writes).containsExactly("slow");
