@@ -43,6 +43,9 @@ final class FakeMeta implements AutoCloseable {
     private final Map<Gpid, PartitionDirective> wanted = new ConcurrentHashMap<>();
     final Set<Gpid> removed = ConcurrentHashMap.newKeySet();
     volatile boolean answersBeats = true;
+
+    /** For nodes that register from now on. By default it outlasts any pause of the test process. */
+    volatile long leaseMs = 120_000;
     /** Minimum number of members for a write. */
     volatile int minReplicaCount = 2;
 
@@ -145,7 +148,7 @@ final class FakeMeta implements AutoCloseable {
                                 .setErr(Wire.error(ErrorCode.ERR_OK))
                                 .setTerm(1)
                                 .setClusterId(CLUSTER)
-                                .setLeaseMs(1_000)
+                                .setLeaseMs(leaseMs)
                                 .setBeatIntervalMs(100)
                                 .setHint("")));
                 streams.put(from, stream);

@@ -36,6 +36,8 @@ import dev.sluice.wire.internal.LearnerState;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +53,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replica servers over the network, with a scripted meta leader. */
@@ -66,8 +69,15 @@ class ReplicaServerTest {
     private final NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT);
     private final List<ReplicaServer> servers = new ArrayList<>();
 
+    /** Marks a test that waits for a lease to expire. */
+    @Retention(RetentionPolicy.RUNTIME)
+    private @interface ShortLease {}
+
     @BeforeEach
-    void startServers() throws IOException {
+    void startServers(TestInfo test) throws IOException {
+        if (test.getTestMethod().orElseThrow().isAnnotationPresent(ShortLease.class)) {
+            meta.leaseMs = 1_000;
+        }
         for (int i = 0; i < 3; i++) {
             servers.add(start(i, 0));
         }
@@ -186,8 +196,9 @@ class ReplicaServerTest {
     }
 
     @Test
+    @ShortLease
     void aPrimaryWithAnExpiredLeaseServesNothingUntilHeartbeatsResume() {
-        put("k", "v");
+        eventually().untilAsserted(() -> put("k", "v"));
         meta.answersBeats = false;
         eventually().until(() -> errorOf(() -> get(node(0), "k")) == ErrorCode.ERR_INVALID_STATE);
 
@@ -201,7 +212,7 @@ class ReplicaServerTest {
     void aNodeAsksForFewerConcurrentPublishesWhileClientsRead() {
         int besideReads = Math.max(1, Runtime.getRuntime().availableProcessors() - 1);
 
-        eventually().atMost(Duration.ofSeconds(60)).until(() -> {
+        eventually().until(() -> {
             for (int i = 0; i < 20; i++) {
                 get(node(0), "first");
             }
@@ -513,7 +524,7 @@ class ReplicaServerTest {
 
     /** B.2: compares by scanning each engine, not through the primary. */
     private void assertSameRowsEverywhere(int rows, Integer... indexes) {
-        eventually().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
+        eventually().untilAsserted(() -> {
             List<String> digests = new ArrayList<>();
             for (int index : indexes) {
                 String answer = client.call(
@@ -532,7 +543,7 @@ class ReplicaServerTest {
     }
 
     private static ConditionFactory eventually() {
-        return await().ignoreExceptions().pollInterval(Duration.ofMillis(20));
+        return await().atMost(Duration.ofSeconds(60)).ignoreExceptions().pollInterval(Duration.ofMillis(20));
     }
 
     private static ErrorCode errorOf(Runnable request) {

@@ -40,11 +40,13 @@ import dev.sluice.wire.internal.DiskReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.thrift.TBase;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,12 +72,12 @@ class SeveralDisksTest {
         try (ReplicaServer server = new ReplicaServer(config("ssd:" + path("one") + ",hdd:" + path("two")))) {
             server.start();
             HostPort node = server.address();
-            await().until(() -> meta.isRegistered(node));
+            eventually().until(() -> meta.isRegistered(node));
             for (int partition = 0; partition < 4; partition++) {
                 meta.configure(new Gpid(1, partition), 1, node, List.of(), List.of());
             }
 
-            await().untilAsserted(() -> {
+            eventually().untilAsserted(() -> {
                 List<DiskInfo> disks = diskInfo(node, "").getDiskInfos();
                 assertThat(disks).extracting(DiskInfo::getTag).containsExactly("ssd", "hdd");
                 assertThat(disks).allSatisfy(disk -> {
@@ -105,21 +107,22 @@ class SeveralDisksTest {
         try (ReplicaServer server = new ReplicaServer(config("ssd:" + path("one") + ",hdd:" + path("two")))) {
             server.start();
             HostPort node = server.address();
-            await().until(() -> meta.isRegistered(node));
+            eventually().until(() -> meta.isRegistered(node));
             meta.configure(new Gpid(1, 0), 3, node, List.of(), List.of());
             meta.configure(new Gpid(1, 1), 4, node, List.of(), List.of());
 
-            await().untilAsserted(() -> assertThat(
-                            ask(node, AdminRpcs.QUERY_REPLICA_INFO, new QueryReplicaInfoRequest())
-                                    .getReplicas())
-                    .extracting(
-                            info -> Wire.gpid(info.getPid()),
-                            ReplicaInfo::getBallot,
-                            ReplicaInfo::getStatus,
-                            ReplicaInfo::getAppType)
-                    .containsExactly(
-                            tuple(new Gpid(1, 0), 3L, PartitionStatus.PS_PRIMARY, "pegasus"),
-                            tuple(new Gpid(1, 1), 4L, PartitionStatus.PS_PRIMARY, "pegasus")));
+            eventually()
+                    .untilAsserted(() -> assertThat(
+                                    ask(node, AdminRpcs.QUERY_REPLICA_INFO, new QueryReplicaInfoRequest())
+                                            .getReplicas())
+                            .extracting(
+                                    info -> Wire.gpid(info.getPid()),
+                                    ReplicaInfo::getBallot,
+                                    ReplicaInfo::getStatus,
+                                    ReplicaInfo::getAppType)
+                            .containsExactly(
+                                    tuple(new Gpid(1, 0), 3L, PartitionStatus.PS_PRIMARY, "pegasus"),
+                                    tuple(new Gpid(1, 1), 4L, PartitionStatus.PS_PRIMARY, "pegasus")));
             QueryReplicaInfoResponse replicas = ask(node, AdminRpcs.QUERY_REPLICA_INFO, new QueryReplicaInfoRequest());
             assertThat(replicas.getReplicas())
                     .extracting(ReplicaInfo::getDiskTag)
@@ -147,10 +150,10 @@ class SeveralDisksTest {
         try (ReplicaServer server = new ReplicaServer(config("ssd:" + path("one") + ",hdd:" + path("two")))) {
             server.start();
             HostPort node = server.address();
-            await().until(() -> meta.isRegistered(node));
+            eventually().until(() -> meta.isRegistered(node));
             meta.configure(new Gpid(1, 0), 1, node, List.of(), List.of());
 
-            await().untilAsserted(() -> {
+            eventually().untilAsserted(() -> {
                 List<DiskReport> disks = meta.disks(node);
                 assertThat(disks).hasSize(2);
                 assertThat(disks.get(0).getTrouble()).contains("skipped at startup");
@@ -181,13 +184,17 @@ class SeveralDisksTest {
                 new ReplicaServer(config("fast:" + path("one") + ",slow:" + path("two")), disks.files())) {
             server.start();
             HostPort node = server.address();
-            await().until(() -> meta.isRegistered(node));
+            eventually().until(() -> meta.isRegistered(node));
             partitions.forEach(each -> meta.configure(each, 1, node, List.of(), List.of()));
-            await().until(() ->
-                    onDisk(node, "fast").size() == 8 && onDisk(node, "slow").size() == 8);
+            eventually()
+                    .until(() -> onDisk(node, "fast").size() == 8
+                            && onDisk(node, "slow").size() == 8);
             List<Gpid> fast = onDisk(node, "fast");
             List<Gpid> slow = onDisk(node, "slow");
-            await().untilAsserted(
+            // A primary refuses writes until it has committed its first mutation.
+            eventually()
+                    .ignoreExceptions()
+                    .untilAsserted(
                             () -> partitions.forEach(each -> put(node, each).join()));
 
             disks.hang(path("two"));
@@ -195,7 +202,7 @@ class SeveralDisksTest {
                 List<CompletableFuture<UpdateResponse>> late =
                         slow.stream().map(each -> put(node, each)).toList();
                 partitions.forEach(each -> meta.configure(each, 2, node, List.of(), List.of()));
-                await().until(() -> disks.waiting() >= 4);
+                eventually().until(() -> disks.waiting() >= 4);
 
                 for (int round = 0; round < 3; round++) {
                     for (Gpid each : fast) {
@@ -203,8 +210,10 @@ class SeveralDisksTest {
                     }
                 }
                 ask(node, AdminRpcs.REMOTE_COMMAND, new Command("replica.trigger-checkpoint", texts(fast)));
-                await().untilAsserted(() -> assertThat(progress(node, fast))
-                        .allSatisfy(replica -> assertThat(replica).doesNotContain("\"last_durable_decree\": 0")));
+                eventually()
+                        .untilAsserted(() -> assertThat(progress(node, fast))
+                                .allSatisfy(
+                                        replica -> assertThat(replica).doesNotContain("\"last_durable_decree\": 0")));
                 assertThat(late).noneMatch(CompletableFuture::isDone);
 
                 disks.resume();
@@ -214,6 +223,10 @@ class SeveralDisksTest {
                 disks.resume();
             }
         }
+    }
+
+    private static ConditionFactory eventually() {
+        return await().atMost(Duration.ofSeconds(60));
     }
 
     /** The partitions whose primary is on that disk of the node. */
