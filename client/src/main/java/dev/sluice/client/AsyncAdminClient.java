@@ -105,7 +105,7 @@ import java.util.concurrent.CompletableFuture;
  * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>No reply arrived before the deadline, or the client was closed. The
  * change may still have been applied.</td></tr>
  * <tr><td>{@code ERR_FORWARD_TO_OTHERS}, {@code ERR_SERVICE_NOT_ACTIVE}, {@code ERR_UNDER_RECOVERY}</td><td>No meta leader was elected and
- * ready before the deadline.</td></tr>
+ * ready before the deadline. An unanswered attempt may still have applied the change.</td></tr>
  * <tr><td>{@code ERR_HANDLER_NOT_FOUND}</td><td>The server does not support the request.</td></tr>
  * <tr><td>{@code ERR_ACL_DENY}</td><td>The client is not authorized.</td></tr>
  * </table>

@@ -16,8 +16,10 @@ import dev.sluice.wire.admin.ClusterInfoResponse;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.thrift.TBase;
@@ -103,8 +105,8 @@ final class MetaGroup {
         private volatile int attempts;
         /** The number of the attempt in flight; 0 between attempts. */
         private int open;
-        /** Why the previous attempt failed; null during the first. */
-        private volatile @Nullable Failure previous;
+        /** Why the last attempt at each server failed. */
+        private final Map<HostPort, Failure> failures = new ConcurrentHashMap<>();
 
         Call(
                 String what,
@@ -142,6 +144,7 @@ final class MetaGroup {
             long left = Math.max(1, deadlineMs - loop.nowMs());
             // A non-idempotent request gets all the remaining time, because it will not be retried.
             long timeout = harmlessTwice ? Math.min(left, attemptMsMax) : left;
+            boolean isCutShort = harmlessTwice && left < Math.min(attemptMsMax, options.silenceMs());
             RequestHeader header = RequestHeader.toServer((int) timeout);
             CompletableFuture<R> answer = harmlessTwice
                     ? rpc.call(
@@ -156,10 +159,10 @@ final class MetaGroup {
                 if (!end(attempt)) {
                     return;
                 }
-                Failure earlier = previous;
+                Failure earlier = failures.get(target);
                 if (reply != null) {
                     onReply(target, reply);
-                } else if (harmlessTwice && earlier != null && left < options.silenceMs() && isTimeout(failure)) {
+                } else if (isCutShort && earlier != null && isTimeout(failure)) {
                     // The attempt had too little time to say anything about the server.
                     giveUp(earlier);
                 } else {
@@ -208,10 +211,10 @@ final class MetaGroup {
                     // The server may have lost its leadership without noticing yet.
                     skipServer(target);
                     search.onNoLeader(target);
-                    retry(true, error, target + " is not ready to serve");
+                    retry(target, true, error, target + " is not ready to serve");
                 }
                 case ERR_UNDER_RECOVERY ->
-                    retry(true, error, target + " has no data and is waiting for the 'recover' command");
+                    retry(target, true, error, target + " has no data and is waiting for the 'recover' command");
                 default -> {
                     learn(reply);
                     result.complete(reply);
@@ -239,7 +242,7 @@ final class MetaGroup {
             }
             // Back off after a full round without a leader: none is elected at the moment.
             boolean wait = named.isEmpty() && attempts % servers.size() == 0;
-            retry(wait, ErrorCode.ERR_FORWARD_TO_OTHERS, target + " is not the leader");
+            retry(target, wait, ErrorCode.ERR_FORWARD_TO_OTHERS, target + " is not the leader");
         }
 
         private void onFailure(HostPort target, @Nullable Throwable cause) {
@@ -256,17 +259,17 @@ final class MetaGroup {
             } else if (error == ErrorCode.ERR_HANDLER_NOT_FOUND) {
                 fail(error, target + " does not support " + code);
             } else {
-                retry(attempts % servers.size() == 0, error, reason);
+                retry(target, attempts % servers.size() == 0, error, reason);
             }
         }
 
-        private void retry(boolean wait, ErrorCode error, String reason) {
+        private void retry(HostPort target, boolean wait, ErrorCode error, String reason) {
             long delayMs = wait ? options.backoffMs(1 + attempts / servers.size()) : 0;
             Failure failure = new Failure(error, reason);
             if (loop.nowMs() + delayMs >= deadlineMs) {
                 giveUp(failure);
             } else {
-                previous = failure;
+                failures.put(target, failure);
                 pauses.pause(delayMs, this);
             }
         }

@@ -177,6 +177,20 @@ class MetaGroupTest {
         }
     }
 
+    @Test
+    void aSilentLeaderIsNamedEvenIfTheTimeoutIsShort() {
+        cluster.leader = FakeCluster.METAS.get(2);
+        cluster.rpc.silence(cluster.leader);
+        ClientOptions options = ClientOptions.DEFAULTS.withAdminTimeoutMs(100);
+        CompletableFuture<QueryConfigResponse> query =
+                start(new MetaGroup(FakeCluster.METAS, cluster.rpc, time, new Pauses(time), options));
+
+        time.advance(100);
+
+        assertThatThrownBy(() -> ClientException.await(query))
+                .hasMessageContainingAll("ERR_TIMEOUT", cluster.leader + " did not answer");
+    }
+
     /** A second request would be refused, because the first has created the cluster. */
     @Test
     void aSlowRecoveryIsNotRepeated() {
