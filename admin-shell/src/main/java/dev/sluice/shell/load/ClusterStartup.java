@@ -8,22 +8,32 @@ import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 final class ClusterStartup {
     private ClusterStartup() {}
 
-    /** Returns the target once the cluster has started, or after a brief wait. The checks of the load then name what is missing. */
-    static QueryLoadTargetResponse await(PatientCluster cluster, QueryLoadTargetResponse first, Terminal terminal)
+    /**
+     * Returns the target once the cluster has started, or after a brief wait. The checks of the load then name what is missing.
+     *
+     * @param replicas the replica count that a new app should get, which a cluster with fewer servers would lower
+     */
+    static QueryLoadTargetResponse await(
+            PatientCluster cluster, QueryLoadTargetResponse first, int replicas, Terminal terminal)
             throws StoppedException {
+        if (!isStarting(cluster, first)) {
+            return first;
+        }
+        cluster.restartBriefTimeout();
         QueryLoadTargetResponse target = first;
         String reported = "";
-        cluster.restartBriefTimeout();
-        for (String awaited = awaited(cluster, target);
-                !awaited.isEmpty() && cluster.pause();
-                awaited = awaited(cluster, target)) {
+        while (true) {
+            String awaited = awaited(cluster, target, replicas);
+            if (awaited.isEmpty() || !cluster.pause()) {
+                cluster.restartTimeout();
+                return target;
+            }
             if (!awaited.equals(reported)) {
                 terminal.say("waiting for " + awaited);
                 reported = awaited;
             }
             target = cluster.target().setDirectory(first.getDirectory());
         }
-        return target;
     }
 
     /** The format version as {@code cluster_info} shows it: the number, followed by what blocks a newer one. */
@@ -31,15 +41,25 @@ final class ClusterStartup {
         return cluster.call(() -> cluster.admin().clusterInfo()).getOrDefault("format", "");
     }
 
-    private static String awaited(PatientCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
-        if (target.getAppId() == 0 && target.getLiveNodes() == 0) {
-            return "a replica server to register";
-        }
+    private static boolean isStarting(PatientCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
         // A bare number means that the leader has found no obstacle.
-        if (target.getFormat() < PublishConditions.SINCE
-                && describeFormat(cluster).matches("[0-9]+")) {
+        return (target.getAppId() == 0 && target.getLiveNodes() == 0)
+                || (hasOldFormat(target) && describeFormat(cluster).matches("[0-9]+"));
+    }
+
+    private static String awaited(PatientCluster cluster, QueryLoadTargetResponse target, int replicas)
+            throws StoppedException {
+        if (target.getAppId() == 0 && target.getLiveNodes() < replicas) {
+            return "replica servers: " + target.getLiveNodes() + " of " + replicas + " registered";
+        }
+        // Other obstacles can pass, such as a meta server that starts late.
+        if (hasOldFormat(target) && !describeFormat(cluster).contains("raise_format")) {
             return "the cluster to raise its format version";
         }
         return "";
+    }
+
+    private static boolean hasOldFormat(QueryLoadTargetResponse target) {
+        return target.getFormat() < PublishConditions.SINCE;
     }
 }

@@ -44,9 +44,11 @@ final class LoadJob implements AutoCloseable {
 
     LoadResult run(PatientCluster cluster, LoadInput input)
             throws BuildException, SourceException, IOException, StoppedException {
-        QueryLoadTargetResponse target = ClusterStartup.await(cluster, locateRoot(cluster, input), terminal);
+        QueryLoadTargetResponse first = locateRoot(cluster, input);
         cluster.restartTimeout();
         newApp.check(cluster, terminal);
+        QueryLoadTargetResponse target = ClusterStartup.await(cluster, first, newApp.wantedReplicas(), terminal);
+        NewApp.requireReplicaServer(target, settings.app());
         requireSupported(cluster, target);
         int partitions = newApp.partitions(target, input, terminal);
         StoreDirectory root = target.getDirectory();
@@ -185,9 +187,10 @@ final class LoadJob implements AutoCloseable {
     }
 
     private String forecast(PatientCluster cluster, LoadInput.Prepared set) throws StoppedException {
-        if (cluster.target().getAppId() == 0) {
-            return "would create app '" + settings.app() + "' with " + CountFormat.of(set.partitions(), "partition")
-                    + ", and load " + CountFormat.of(set.rows(), "row");
+        QueryLoadTargetResponse target = cluster.target();
+        if (target.getAppId() == 0) {
+            return newApp.forecast(target, settings.app(), set.partitions()) + ", and load "
+                    + CountFormat.of(set.rows(), "row");
         }
         String forecast = cluster.call(() -> cluster.admin()
                 .forecastBulkLoad(settings.source(set.provider(), set.location()), settings.conditions()));

@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
 /** The settings of an app that {@code sluice load} has to create. */
 final class NewApp {
     private static final String ALLOW_BEHIND_ENV = "rocksdb.allow_ingest_behind";
+    private static final int DEFAULT_REPLICAS = 3;
 
     @Option(
             names = {"-p", "--partitions"},
@@ -70,6 +71,30 @@ final class NewApp {
         return chosen != null ? chosen : input.suggestPartitions(target.getLiveNodes());
     }
 
+    /** Fails before the build if the app is missing and no server can hold it. */
+    static void requireReplicaServer(QueryLoadTargetResponse target, String app) {
+        if (target.getAppId() == 0 && target.getLiveNodes() == 0) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.NOT_STARTED,
+                    "cannot create app '" + app
+                            + "', because no replica server is alive: start the replica servers, or check"
+                            + " that their configuration names this cluster's meta servers");
+        }
+    }
+
+    /** Describes the creation for a dry run, or fails if too few servers are alive. */
+    String forecast(QueryLoadTargetResponse target, String app, int partitionCount) {
+        if (replicas != null && replicas > target.getLiveNodes()) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.FAILED,
+                    "--replicas=" + replicas + ", but the cluster has only "
+                            + CountFormat.of(target.getLiveNodes(), "live replica server")
+                            + ": start more servers, or ask for fewer replicas");
+        }
+        return "would create app '" + app + "' with " + CountFormat.of(partitionCount, "partition") + " and "
+                + CountFormat.of(replicaCount(target), "replica");
+    }
+
     /** Creates the app, unless another client has just done so. */
     void create(PatientCluster cluster, LoadSettings load, int partitionCount, Terminal terminal)
             throws StoppedException {
@@ -99,6 +124,11 @@ final class NewApp {
         long ageDays = Duration.between(asOf, Instant.ofEpochMilli(new SystemClock().wallMs()))
                 .toDays();
         return Math.min(KeepWrites.SECONDS_MAX, Duration.ofDays(ageDays + 2).toSeconds());
+    }
+
+    /** The replica count of a new app in a cluster that has enough servers. */
+    int wantedReplicas() {
+        return replicas != null ? replicas : DEFAULT_REPLICAS;
     }
 
     private int replicaCount(QueryLoadTargetResponse target) {

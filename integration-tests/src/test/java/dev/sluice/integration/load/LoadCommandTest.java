@@ -10,8 +10,10 @@ import dev.sluice.client.ClientOptions;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
+import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.SharedCluster;
 import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
@@ -108,6 +110,8 @@ class LoadCommandTest {
         load(export("a", 1), "-p", "3").exits(2);
         load(export("a", 1), "--changes-only").exits(2);
         load(export("a", 1), "--replicas=5").exits(4);
+        assertThat(load(export("a", 1), "--replicas=3", "--dry-run").exits(4).err())
+                .contains("only 2 live replica servers");
         assertThat(load(export("a", 1), "--env=bulk_load.min_size=90").exits(2).err())
                 .contains("'bulk_load.min_size' is not supported");
         assertThat(load(export("a", 1), "--env=default_ttl=1d", "--dry-run")
@@ -123,7 +127,7 @@ class LoadCommandTest {
                         .json()
                         .path("message")
                         .asText())
-                .contains("would create");
+                .contains("would create", "2 replicas");
 
         assertThat(root()).isEmptyDirectory();
         assertAppIsMissing();
@@ -357,8 +361,8 @@ class LoadCommandTest {
                 "block_service.local_service.args", root().toString());
         try (Onebox old = Onebox.start(
                 OneboxLayout.onFreePorts(directory.resolve("old"), 1, 1).with(options))) {
-            Run refused =
-                    run(old, export("a", 1), "--app", app, "--mode=replace").exits(4);
+            Run refused = run(old, export("a", 1), "--app", app, "--mode=replace", "--replicas=1")
+                    .exits(4);
             assertThat(refused.err())
                     .contains("format version 7", "--force", "raise_format is off")
                     .doesNotContain("built");
@@ -373,23 +377,38 @@ class LoadCommandTest {
     }
 
     @Test
-    void waitsForAClusterThatIsStarting() throws IOException {
-        try (Onebox fresh = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("fresh"), 1, 1))) {
-            run(fresh, export("a", 1), "--app", app, "--mode=replace", "-p", "1")
-                    .exits(0);
+    void waitsForAllServersOfAClusterThatIsStarting() throws IOException {
+        String file = export("a", 1);
+        StringWriter err = new StringWriter();
+        try (Onebox fresh = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("fresh"), 1, 3))) {
+            // Begin again, one server at a time.
+            fresh.close();
+            new LocalFileSystem().deleteTree(fresh.layout().directory());
+            fresh.startMetaServer(0);
+
+            CompletableFuture<Run> load = CompletableFuture.supplyAsync(
+                    () -> run(fresh, err, file, "--app", app, "--mode=replace", "-p", "1"),
+                    task -> new Thread(task).start());
+            await().until(() -> err.toString().contains("replica servers: 0 of 3"));
+            fresh.startReplicaServer(0);
+            await().until(() -> err.toString().contains("replica servers: 1 of 3"));
+            fresh.startStoppedServers();
+
+            assertThat(load.join().exits(0).err()).contains("3 replicas");
         }
     }
 
     @Test
     void aClusterWithoutReplicaServersFailsAfterAWait() throws IOException {
-        try (Onebox empty = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("empty"), 1, 0))) {
-            await().ignoreExceptions()
-                    .until(() -> !empty.metaState(0).clusterId().isEmpty());
+        try (Onebox empty = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("empty"), 1, 0));
+                SluiceClient other = SluiceClient.connect(empty.layout().metaServers(), ClientOptions.DEFAULTS)) {
+            Readiness.await(other, 0, 60_000);
 
-            assertThat(run(empty, export("a", 1), "--app", app, "--timeout=1s")
-                            .exits(4)
+            assertThat(run(empty, export("a", 1), "--app", app, "--timeout=2s", "--mode=replace")
+                            .exits(5)
                             .err())
-                    .contains("waiting for a replica server to register", "0 nodes are alive");
+                    .contains("waiting for replica servers: 0 of 3 registered", "no replica server is alive")
+                    .doesNotContain("built", "upgrade");
         }
     }
 
@@ -485,8 +504,11 @@ class LoadCommandTest {
     }
 
     private static Run run(Onebox cluster, String... arguments) {
+        return run(cluster, new StringWriter(), arguments);
+    }
+
+    private static Run run(Onebox cluster, StringWriter err, String... arguments) {
         StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
         int code = new CommandLine(new LoadCommand())
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
