@@ -73,7 +73,8 @@
     <errorprone.checks>-XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,org.junit.jupiter.api.io.TempDir</errorprone.checks>
     <test.support>${maven.multiModuleProjectDirectory}/test-support</test.support>
     <test.processes>2</test.processes>
-    <test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseParallelGC -Xmx1g</test.jvm.args>
+    <!-- In tests, the optimizing compiler costs more CPU time than it saves. Turning it off shrinks the default code cache to 48 MB. -->
+    <test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC -Xmx1g</test.jvm.args>
   </properties>
 
   <dependencyManagement>

@@ -10,12 +10,6 @@
   <artifactId>integration-tests</artifactId>
   <name>Sluice: integration tests</name>
 
-  <properties>
-    <test.processes>2</test.processes>
-    <!-- These tests run long enough to benefit from the optimizing JIT compiler: it more than halves the time of a simulation seed. -->
-    <test.jvm.args>-Xshare:auto -XX:+UseParallelGC -Xmx1g</test.jvm.args>
-  </properties>
-
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId></dependency>
@@ -102,13 +96,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The short tests end before the optimizing compiler pays off. -->
-      <id>short-tests</id>
-      <activation><property><name>excludedGroups</name><value>long</value></property></activation>
-      <properties><test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseParallelGC -Xmx1g</test.jvm.args></properties>
-    </profile>
-  </profiles>
 </project>
