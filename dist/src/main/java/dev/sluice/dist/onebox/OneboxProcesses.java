@@ -5,6 +5,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.FatalErrors;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
+import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -12,12 +13,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,8 +31,13 @@ import org.slf4j.LoggerFactory;
  * {@link #close}.
  */
 public final class OneboxProcesses implements AutoCloseable {
+    /** The servers' default class path: that of this process, with the jars first, because a class data archive cannot span a directory. */
+    public static final String OUR_CLASSES = Stream.of(
+                    System.getProperty("java.class.path").split(File.pathSeparator))
+            .sorted(Comparator.comparing(entry -> !entry.endsWith(".jar")))
+            .collect(Collectors.joining(File.pathSeparator));
+
     private static final Logger LOG = LoggerFactory.getLogger(OneboxProcesses.class);
-    private static final String OUR_CLASSES = System.getProperty("java.class.path");
     private static final long STOP_TIMEOUT_S = 20;
     /** The prefix of the line in which a command reports why it failed. */
     private static final String USER_ERROR_PREFIX = "sluice: ";

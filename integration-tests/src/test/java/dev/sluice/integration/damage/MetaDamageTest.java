@@ -129,7 +129,7 @@ final class MetaDamageTest {
     @Test
     void aWipedMemberJoinsALeaderWhoseNewestImageIsCorrupt() throws Exception {
         layout = OneboxLayout.onFreePorts(directory, 3, 1);
-        try (OneboxProcesses processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS)) {
+        try (OneboxProcesses processes = OneboxProcesses.start(layout, FastStartupJvmOptions.withClassArchive())) {
             connect();
             writeImage();
             createApp();

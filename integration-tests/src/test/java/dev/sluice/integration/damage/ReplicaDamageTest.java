@@ -123,7 +123,7 @@ class ReplicaDamageTest {
     @BeforeAll
     static void start() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, SERVERS);
-        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.withClassArchive());
         client = SluiceClient.connect(
                 layout.metaServers(),
                 ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000));

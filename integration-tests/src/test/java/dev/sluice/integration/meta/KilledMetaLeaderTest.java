@@ -78,7 +78,7 @@ final class KilledMetaLeaderTest {
     @BeforeEach
     void start() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 3, 1);
-        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.withClassArchive());
         client = SluiceClient.connect(
                 layout.metaServers(),
                 ClientOptions.DEFAULTS.withTimeoutMs(30_000).withAdminTimeoutMs(30_000));

@@ -53,7 +53,7 @@ final class MetaMembersTest {
         OneboxLayout four = OneboxLayout.onFreePorts(directory.resolve("cluster"), 4, 1);
         layout = new OneboxLayout(
                 four.directory(), four.metaServers().subList(0, 3), four.replicaServers(), four.overrides());
-        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
+        processes = OneboxProcesses.start(layout, FastStartupJvmOptions.withClassArchive());
         processes.useLayout(four);
         client = SluiceClient.connect(
                 layout.metaServers(),

@@ -1,5 +1,8 @@
 package dev.sluice.integration.process;
 
+import dev.sluice.dist.onebox.OneboxProcesses;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** JVM options that speed up short-lived test processes. */
@@ -9,4 +12,11 @@ public final class FastStartupJvmOptions {
             List.of("-XX:TieredStopAtLevel=1", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
 
     private FastStartupJvmOptions() {}
+
+    /** Adds the {@link ClassArchive}. A JVM ignores it unless its class path is {@link OneboxProcesses#OUR_CLASSES}. */
+    public static List<String> withClassArchive() throws IOException {
+        List<String> options = new ArrayList<>(JVM_OPTIONS);
+        options.add("-XX:SharedArchiveFile=" + ClassArchive.prepare());
+        return options;
+    }
 }

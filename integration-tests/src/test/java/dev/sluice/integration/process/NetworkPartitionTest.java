@@ -65,8 +65,8 @@ final class NetworkPartitionTest {
         System.out.println("seed = " + seed);
         Random random = new Random(seed);
         try (NetworkNamespaces machines = NetworkNamespaces.start(MACHINES);
-                OneboxProcesses servers =
-                        OneboxProcesses.start(layout(machines), FastStartupJvmOptions.JVM_OPTIONS, machines::within);
+                OneboxProcesses servers = OneboxProcesses.start(
+                        layout(machines), FastStartupJvmOptions.withClassArchive(), machines::within);
                 Clients clients = new Clients(machines, seed)) {
             List<Integer> turns = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {

@@ -65,9 +65,15 @@ final class ProcessCluster implements AutoCloseable {
     /** Starts the cluster and waits until the app is healthy. */
     static ProcessCluster start(Path directory, int partitions, Map<String, String> options, ClientOptions client)
             throws IOException {
+        return start(directory, partitions, options, client, FastStartupJvmOptions.withClassArchive());
+    }
+
+    static ProcessCluster start(
+            Path directory, int partitions, Map<String, String> options, ClientOptions client, List<String> jvmOptions)
+            throws IOException {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, REPLICAS)
                 .with(options);
-        OneboxProcesses processes = OneboxProcesses.start(layout, FastStartupJvmOptions.JVM_OPTIONS);
+        OneboxProcesses processes = OneboxProcesses.start(layout, jvmOptions);
         try {
             SluiceClient connected = SluiceClient.connect(layout.metaServers(), client);
             try {

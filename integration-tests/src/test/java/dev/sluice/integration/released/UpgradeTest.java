@@ -70,7 +70,6 @@ final class UpgradeTest {
     @TempDir
     private Path directory;
 
-    private final String ours = System.getProperty("java.class.path");
     private OneboxLayout layout;
     private OneboxProcesses processes;
     private SluiceClient client;
@@ -80,7 +79,7 @@ final class UpgradeTest {
     void prepare() throws Exception {
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), SERVERS, SERVERS)
                 .with(Map.of("replication.bulk_load_bytes_per_second_max", SLOW_BYTES_PER_SECOND));
-        processes = OneboxProcesses.idle(layout, FastStartupJvmOptions.JVM_OPTIONS);
+        processes = OneboxProcesses.idle(layout, FastStartupJvmOptions.withClassArchive());
         client = SluiceClient.connect(layout.metaServers(), CLIENT);
         admin = client.admin();
     }
@@ -110,7 +109,7 @@ final class UpgradeTest {
             writeImage(layout.metaServers().get(0), 1);
         }
         try (Writer writer = new Writer(client.table(APP))) {
-            processes.useClasses(ours);
+            processes.useClasses(OneboxProcesses.OUR_CLASSES);
             for (int i = 0; i < SERVERS; i++) {
                 restartMetaServer(i);
                 command(layout.metaServers().get(i), "config.set", "raise_format", "false");
@@ -140,7 +139,7 @@ final class UpgradeTest {
             throttle(SLOW_BYTES_PER_SECOND);
             admin.controlBulkLoad(APP, BulkLoadControlType.BLC_RESTART);
 
-            processes.useClasses(ours);
+            processes.useClasses(OneboxProcesses.OUR_CLASSES);
             restartMetaServer(0);
             restartReplicaServer(0);
             assertThat(admin.queryBulkLoad(APP).isEnded()).isFalse();

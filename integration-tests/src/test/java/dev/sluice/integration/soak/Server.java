@@ -6,6 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.Sluice;
 import dev.sluice.dist.logging.FatalErrors;
+import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.integration.process.FastStartupJvmOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -64,10 +65,10 @@ final class Server {
         Files.createDirectories(temporary);
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(FastStartupJvmOptions.JVM_OPTIONS);
+        command.addAll(FastStartupJvmOptions.withClassArchive());
         command.addAll(FatalErrors.JVM_OPTIONS);
         command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-Djava.io.tmpdir=" + temporary));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Sluice.class.getName()));
+        command.addAll(List.of("-cp", OneboxProcesses.OUR_CLASSES, Sluice.class.getName()));
         return command;
     }
 
