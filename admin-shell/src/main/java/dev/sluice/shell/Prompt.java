@@ -2,9 +2,9 @@ package dev.sluice.shell;
 
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.text.ControlCharacters;
+import dev.sluice.common.time.LocalTimeZone;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
@@ -31,7 +31,7 @@ final class Prompt {
     static int run(Terminal terminal, SluiceClient client, String app, boolean json, Path history) {
         boolean live = !terminal.getType().startsWith(Terminal.TYPE_DUMB);
         ShellSession session =
-                new ShellSession(client, terminal.writer(), terminal.writer(), json, live, ZoneId.systemDefault());
+                new ShellSession(client, terminal.writer(), terminal.writer(), json, live, LocalTimeZone.get());
         session.use(app, 0);
         Shell shell = new Shell(session);
         terminal.handle(Signal.INT, signal -> session.interruption().raise());

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -99,7 +100,7 @@ final class Shell {
         topics.forEach((topic, specs) -> {
             Map<String, Help> listed = new LinkedHashMap<>(help.subcommands());
             listed.values().removeIf(command -> !specs.contains(command.commandSpec()));
-            text.append(String.format("%n%s:%n", topic.title())).append(help.commandList(listed));
+            text.append(String.format(Locale.ROOT, "%n%s:%n", topic.title())).append(help.commandList(listed));
         });
         return text.toString();
     }

@@ -3,13 +3,13 @@ package dev.sluice.shell;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.config.ConfigException;
+import dev.sluice.common.time.LocalTimeZone;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -71,7 +71,7 @@ public final class ShellCommand implements Callable<Integer> {
                     spec.commandLine().getErr(),
                     json,
                     terminal,
-                    ZoneId.systemDefault());
+                    LocalTimeZone.get());
             session.use(app, 0);
             Shell shell = new Shell(session);
             int code = commands.isEmpty() ? runInput(shell) : runAll(shell, commands);

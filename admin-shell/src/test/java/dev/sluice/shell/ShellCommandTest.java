@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -253,7 +254,7 @@ class ShellCommandTest {
     void remoteCommandsReachEveryServerAndReportFailures() {
         assertThat(run("remote_command -l " + server.address() + " slots 7")).isZero();
         assertThat(server.config.get(FakeServer.SLOTS)).isEqualTo(7);
-        assertThat(out).hasToString("""
+        assertThat(out).hasToString(String.format(Locale.ROOT, """
                 {
                   "command": "slots 7",
                   "details": {
@@ -268,7 +269,7 @@ class ShellCommandTest {
                   "failed_count": 0,
                   "succeed_count": 1
                 }
-                """.formatted(server.address()));
+                """, server.address()));
 
         assertThat(run("remote_command -t replica-server slots")).isEqualTo(Shell.FAILED);
         assertThat(out.toString()).contains("\"failed_count\": 1");

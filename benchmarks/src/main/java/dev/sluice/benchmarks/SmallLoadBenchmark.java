@@ -107,7 +107,7 @@ final class SmallLoadBenchmark implements Callable<Integer> {
                 rows,
                 partitions,
                 REPLICAS);
-        out.printf("%-34s %10s %10s %10s%n", "", "median ms", "min", "max");
+        out.printf(Locale.ROOT, "%-34s %10s %10s %10s%n", "", "median ms", "min", "max");
         print(out, "load: start to SUCCEED", toSucceed);
         print(out, "load: start to cleaned up", toCleanedUp);
         print(out, "the same rows through the client", byClient);

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,6 @@ public final class EscapedBytes {
     }
 
     private static void appendHex(StringBuilder text, byte b) {
-        text.append(String.format("\\x%02X", b & 0xff));
+        text.append(String.format(Locale.ROOT, "\\x%02X", b & 0xff));
     }
 }

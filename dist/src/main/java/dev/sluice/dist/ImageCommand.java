@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -102,7 +103,7 @@ final class ImageCommand {
         if (json) {
             out.println(JsonText.indented(facts));
         } else {
-            facts.forEach((name, value) -> out.printf("%-15s %s%n", name, value));
+            facts.forEach((name, value) -> out.printf(Locale.ROOT, "%-15s %s%n", name, value));
         }
         out.flush();
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -51,6 +52,7 @@ final class MetaAloneCommand implements Callable<Integer> {
         QuorumLossRecovery last =
                 MetaServer.readForQuorumLossRecovery(Config.load(file, MetaOptions.schema(), overrides));
         out.printf(
+                Locale.ROOT,
                 "This server's journal ends at index %d of term %d: cluster %s, %d apps, %d partitions, %d replica servers.%n",
                 last.index(),
                 last.term(),

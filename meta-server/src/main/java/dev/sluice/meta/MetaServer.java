@@ -34,6 +34,7 @@ import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.OpenAccessWarning;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.ServerTlsMode;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.admin.RequestTargetApp;
 import dev.sluice.meta.http.MetaRoutes;
@@ -54,7 +55,6 @@ import dev.sluice.meta.members.MemberCommands;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -224,7 +224,7 @@ public final class MetaServer implements AutoCloseable {
                 client -> new Permissions(access, denials, client.name(), client.address()),
                 owner::findLeader,
                 addresses.own()::asListed,
-                ZoneId.systemDefault());
+                LocalTimeZone.get());
         PageRoutes.register(
                 routes,
                 calls,

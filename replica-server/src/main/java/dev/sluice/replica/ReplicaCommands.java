@@ -4,12 +4,12 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.command.RemoteCommands;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.AppDescription;
-import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +56,7 @@ final class ReplicaCommands {
                         "replica.query-compact",
                         IDS + "show each replica's manual compaction status" + WHERE,
                         arguments -> ours.runOnEventLoop(
-                                arguments, replica -> replica.compaction().describe(ZoneId.systemDefault())))
+                                arguments, replica -> replica.compaction().describe(LocalTimeZone.get())))
                 .register(
                         "replica.query-progress",
                         IDS + "show each replica's prepared, committed, applied and durable decrees" + WHERE,

@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.compaction.ManualCompaction;
@@ -39,7 +40,6 @@ import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -261,7 +261,7 @@ public record ReplicaWiring(
                         config.get(ReplicaOptions.GENERATIONS_KEPT),
                         config.get(ReplicaOptions.GENERATION_KEPT_SECONDS) * 1000L),
                 new ManualCompaction.Settings(
-                        config.get(ReplicaOptions.COMPACTION_MIN_INTERVAL_SECONDS), ZoneId.systemDefault()));
+                        config.get(ReplicaOptions.COMPACTION_MIN_INTERVAL_SECONDS), LocalTimeZone.get()));
     }
 
     /** Ends scans, flushes and closes the replicas, and cancels waiting transfers. Close the stream first. Blocks. */

@@ -3,10 +3,10 @@ package dev.sluice.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.config.Config;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.replication.Limits;
 import dev.sluice.replica.storage.ReplicaSettings;
-import java.time.ZoneId;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +39,7 @@ class ReplicaWiringTest {
                         false,
                         new ReplicaSettings.Expiry(3_601_000, 10_001, 601),
                         new ReplicaSettings.Retention(2, 86_401_000),
-                        new ManualCompaction.Settings(60, ZoneId.systemDefault())));
+                        new ManualCompaction.Settings(60, LocalTimeZone.get())));
     }
 
     @Test

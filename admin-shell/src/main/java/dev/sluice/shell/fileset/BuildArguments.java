@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -231,7 +232,7 @@ public final class BuildArguments {
     }
 
     private static void print(PrintWriter out, List<BadRow> badRows) {
-        badRows.stream().limit(BAD_ROWS_SHOWN_MAX).forEach(row -> out.printf("  %s%n", row.toString()));
+        badRows.stream().limit(BAD_ROWS_SHOWN_MAX).forEach(row -> out.printf(Locale.ROOT, "  %s%n", row.toString()));
         out.flush();
     }
 }

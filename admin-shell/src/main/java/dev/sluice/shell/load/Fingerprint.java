@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -68,6 +69,6 @@ final class Fingerprint {
     }
 
     String text() {
-        return "%d-%08x%08x".formatted(length, first.getValue(), second.getValue());
+        return String.format(Locale.ROOT, "%d-%08x%08x", length, first.getValue(), second.getValue());
     }
 }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -50,7 +51,8 @@ final class FileFingerprinterTest {
         second.update(covered.toByteArray());
 
         assertThat(fingerprint(files))
-                .isEqualTo("%d-%08x%08x".formatted(covered.size(), first.getValue(), second.getValue()));
+                .isEqualTo(
+                        String.format(Locale.ROOT, "%d-%08x%08x", covered.size(), first.getValue(), second.getValue()));
     }
 
     @Test

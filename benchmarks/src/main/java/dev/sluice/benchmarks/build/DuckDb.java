@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * DuckDB, in a Python process of its own for each statement. It writes the inputs of the comparison, and is its baseline.
@@ -45,13 +46,16 @@ record DuckDb(String python, Path log, StopSignal stop) {
     /** Writes the table to a file in the directory, with fsync. */
     Path write(InputFormat format, long rows, Path directory) throws IOException, StoppedException {
         Path file = directory.resolve("rows." + format.extension());
-        run("COPY (" + TABLE.formatted(rows) + ") TO " + literal(file) + " " + format.writeOptions(), file.toString());
+        run(
+                "COPY (" + String.format(Locale.ROOT, TABLE, rows) + ") TO " + literal(file) + " "
+                        + format.writeOptions(),
+                file.toString());
         return file;
     }
 
     long distinctKeys(long rows) throws IOException, StoppedException {
-        return Long.parseLong(query(
-                "SELECT count(*) FROM (SELECT DISTINCT hash_key, sort_key FROM (" + TABLE.formatted(rows) + "))"));
+        return Long.parseLong(query("SELECT count(*) FROM (SELECT DISTINCT hash_key, sort_key FROM ("
+                + String.format(Locale.ROOT, TABLE, rows) + "))"));
     }
 
     /** Does the work of a build: reads the input, orders it by partition and key, and writes it with LZ4 and fsync. */

@@ -64,8 +64,9 @@ public final class ControlPlaneBenchmark implements Callable<Integer> {
         Logging.toFile(log);
         try {
             measure(Math.min(300, partitions.get(0)));
-            out.printf("%d nodes, 3 replicas of each partition, %d files of 64 MiB each%n", nodes, files);
+            out.printf(Locale.ROOT, "%d nodes, 3 replicas of each partition, %d files of 64 MiB each%n", nodes, files);
             out.printf(
+                    Locale.ROOT,
                     "%10s %9s %10s %10s %11s %11s %10s %11s %11s %10s %10s%n",
                     "partitions",
                     "CPU s",
@@ -86,8 +87,11 @@ public final class ControlPlaneBenchmark implements Callable<Integer> {
                         && measured.recordsPer(count) <= RECORDS_PER_PARTITION_MAX;
             }
             out.printf(
+                    Locale.ROOT,
                     "%s: at most %.0f µs of CPU and %.0f journal records per partition%n",
-                    reached ? "reached" : "not reached", MICROS_PER_PARTITION_MAX, RECORDS_PER_PARTITION_MAX);
+                    reached ? "reached" : "not reached",
+                    MICROS_PER_PARTITION_MAX,
+                    RECORDS_PER_PARTITION_MAX);
         } finally {
             Files.delete(log);
         }

@@ -370,6 +370,7 @@ public final class DataBenchmark implements Callable<Integer> {
                 settleSeconds);
         String line = "%-9s %-8s %6s  %-19s %30s %7s %20s %26s %26s %28s %28s %7s%n";
         out.printf(
+                Locale.ROOT,
                 line,
                 "workload",
                 "keys",
@@ -387,6 +388,7 @@ public final class DataBenchmark implements Callable<Integer> {
             for (Case.Side side : Case.Side.values()) {
                 Case.Figures own = each.of(side);
                 out.printf(
+                        Locale.ROOT,
                         line,
                         each.workload(),
                         each.keys().name().toLowerCase(Locale.ROOT),

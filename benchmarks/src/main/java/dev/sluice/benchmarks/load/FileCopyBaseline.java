@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -69,7 +70,7 @@ final class FileCopyBaseline {
         for (Path file : files) {
             try (FileChannel from = FileChannel.open(file);
                     FileChannel to = FileChannel.open(
-                            directory.resolve("%06d".formatted(number++)),
+                            directory.resolve(String.format(Locale.ROOT, "%06d", number++)),
                             StandardOpenOption.CREATE_NEW,
                             StandardOpenOption.WRITE)) {
                 while (from.read(buffer.clear()) >= 0) {

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
@@ -45,7 +46,8 @@ record TsvInput(Path file, long rows, int lineBytes) {
                 stop.throwIfStopped();
                 SplittableRandom random = new SplittableRandom(row);
                 // The row number makes keys unique, and the random hash key scatters them.
-                byte[] keys = "%016x\t%08x\t".formatted(random.nextLong(), row).getBytes(US_ASCII);
+                byte[] keys = String.format(Locale.ROOT, "%016x\t%08x\t", random.nextLong(), row)
+                        .getBytes(US_ASCII);
                 long drawn = 0;
                 for (int i = 0; i < VALUE_BYTES; i++) {
                     drawn = i % LETTERS_PER_DRAW == 0 ? random.nextLong() : drawn >>> LETTER_BITS;

@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -146,11 +147,16 @@ public final class MetaBenchmark implements Callable<Integer> {
         Image image = write(images, 2, state);
         double seconds = (System.nanoTime() - againNanos) / 1e9;
         out.printf(
+                Locale.ROOT,
                 "An image of %,d partitions: %,.0f MiB in %.1f s, for a state of %,.0f MiB; the heap grew by %.1f MiB%n",
-                partitions, image.bytes() / 1048576.0, seconds, before / 1048576.0, grownMib);
+                partitions,
+                image.bytes() / 1048576.0,
+                seconds,
+                before / 1048576.0,
+                grownMib);
         out.flush();
         targets.add(new Target(
-                String.format("the heap grows by %.1f MiB, at most %.0f", grownMib, HEAP_MIB_MAX),
+                String.format(Locale.ROOT, "the heap grows by %.1f MiB, at most %.0f", grownMib, HEAP_MIB_MAX),
                 grownMib,
                 grownMib <= HEAP_MIB_MAX));
     }
@@ -217,13 +223,18 @@ public final class MetaBenchmark implements Callable<Integer> {
             }
             double ratio = Summary.of(during).median() / Summary.of(alone).median();
             out.printf(
+                    Locale.ROOT,
                     "p99 of a change at %d/s: %s ms, while a follower writes images %s ms%n",
-                    CHANGES_PER_SECOND, Summary.of(alone), Summary.of(during));
+                    CHANGES_PER_SECOND,
+                    Summary.of(alone),
+                    Summary.of(during));
             out.flush();
             targets.add(new Target(
                     String.format(
+                            Locale.ROOT,
                             "changes take %.2f times as long while images are written, at most %.1f",
-                            ratio, SLOWER_MAX),
+                            ratio,
+                            SLOWER_MAX),
                     ratio,
                     ratio <= SLOWER_MAX));
         } finally {
@@ -290,6 +301,7 @@ public final class MetaBenchmark implements Callable<Integer> {
         }
         double ratio = Summary.of(olds).median() / Summary.of(youngs).median();
         out.printf(
+                Locale.ROOT,
                 "A restart with 5,000 partitions: %s ms and %.0f MiB of heap after %,d MB of journal, %s ms and %.0f MiB in a "
                         + "new cluster%n",
                 Summary.of(olds),
@@ -300,7 +312,10 @@ public final class MetaBenchmark implements Callable<Integer> {
         out.flush();
         targets.add(new Target(
                 String.format(
-                        "a long journal history makes a restart %.2f times as long, at most %.1f", ratio, RESTART_MAX),
+                        Locale.ROOT,
+                        "a long journal history makes a restart %.2f times as long, at most %.1f",
+                        ratio,
+                        RESTART_MAX),
                 ratio,
                 ratio <= RESTART_MAX));
     }

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,7 @@ public final class TlsBenchmark implements Callable<Integer> {
         try (RpcIo io = RpcIo.start("tls-benchmark", 2)) {
             Tls tls = new Tls(issue(directory));
             try (NettyRpcServer server = start(io, tls)) {
-                out.printf("%-30s %28s %28s%n", "microseconds of CPU for", "without TLS", "with TLS");
+                out.printf(Locale.ROOT, "%-30s %28s %28s%n", "microseconds of CPU for", "without TLS", "with TLS");
                 for (Case each : CASES) {
                     List<Double> without = new ArrayList<>();
                     List<Double> with = new ArrayList<>();
@@ -95,7 +96,7 @@ public final class TlsBenchmark implements Callable<Integer> {
                             with.add(encrypted);
                         }
                     }
-                    out.printf("%-30s %28s %28s%n", each.name(), summary(without), summary(with));
+                    out.printf(Locale.ROOT, "%-30s %28s %28s%n", each.name(), summary(without), summary(with));
                     out.flush();
                 }
             }
@@ -158,6 +159,10 @@ public final class TlsBenchmark implements Callable<Integer> {
     private static String summary(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
         return String.format(
-                "%.1f (%.1f-%.1f)", sorted.get(sorted.size() / 2), sorted.get(0), sorted.get(sorted.size() - 1));
+                Locale.ROOT,
+                "%.1f (%.1f-%.1f)",
+                sorted.get(sorted.size() / 2),
+                sorted.get(0),
+                sorted.get(sorted.size() - 1));
     }
 }

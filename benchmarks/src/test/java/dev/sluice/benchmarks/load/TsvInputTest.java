@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +33,7 @@ final class TsvInputTest {
     void aSampleIsSpreadOverTheWholeFile() throws Exception {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < ROWS; i++) {
-            text.append("key%03d\ts\tvalue%03d\n".formatted(i, i));
+            text.append(String.format(Locale.ROOT, "key%03d\ts\tvalue%03d\n", i, i));
         }
         TsvInput input = TsvInput.of(Files.writeString(directory.resolve("rows.tsv"), text));
 

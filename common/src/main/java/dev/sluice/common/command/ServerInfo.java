@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 import java.util.Properties;
 import java.util.TreeMap;
 
@@ -25,7 +26,7 @@ public record ServerInfo(String version, String gitSha, String buildType, String
     private static final String COMMIT = commit();
 
     private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss").withZone(ZoneOffset.UTC);
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** Describes a process of this build that started at the given time, in Unix milliseconds. */
     public static ServerInfo startedAt(long wallMs) {

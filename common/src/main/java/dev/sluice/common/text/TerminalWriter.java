@@ -46,7 +46,7 @@ public final class TerminalWriter extends PrintWriter {
 
     @Override
     public PrintWriter format(String format, @Nullable Object... arguments) {
-        return format(Locale.getDefault(Locale.Category.FORMAT), format, arguments);
+        return format(Locale.ROOT, format, arguments);
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.sluice.common.metrics.MetricEntitySource;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.testing.VirtualTime;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,12 +50,13 @@ class PegasusMetricsRouteTest {
     @Test
     void anAnswerHasTheFormThatToolsRead() throws Exception {
         assertThat(get("types=replica&ids=replica@2.1"))
-                .isEqualTo(new ObjectMapper().readTree("""
+                .isEqualTo(new ObjectMapper()
+                        .readTree(String.format(Locale.ROOT, """
                                 {"cluster": "c1", "role": "replica", "host": "10.0.0.1", "port": 34801, "timestamp_ns": %d,
                                  "entities": [{"type": "replica", "id": "replica@2.1",
                                    "attributes": {"partition_id": "1", "table_id": "2"},
                                    "metrics": [{"name": "get_requests", "value": 12}, {"name": "ratio", "value": 0.5}]}]}
-                                """.formatted(new VirtualTime().wallMs() * 1_000_000)));
+                                """, new VirtualTime().wallMs() * 1_000_000)));
     }
 
     @ParameterizedTest

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -183,9 +184,9 @@ public final class DoctorCommand implements Callable<Integer> {
                     findings.stream().map(DoctorCommand::fields).toList()));
         } else {
             for (Finding finding : findings) {
-                out.printf("%-8s %s: %s%n", finding.label(), finding.about(), finding.fact());
+                out.printf(Locale.ROOT, "%-8s %s: %s%n", finding.label(), finding.about(), finding.fact());
                 if (!finding.advice().isEmpty()) {
-                    out.printf("%-8s %s%n", "", "-> " + finding.advice());
+                    out.printf(Locale.ROOT, "%-8s %s%n", "", "-> " + finding.advice());
                 }
             }
         }

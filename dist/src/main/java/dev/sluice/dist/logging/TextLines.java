@@ -9,8 +9,8 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import dev.sluice.common.time.LocalTimeZone;
 import java.nio.charset.StandardCharsets;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
@@ -26,7 +26,7 @@ public final class TextLines extends EncoderBase<ILoggingEvent> {
     /** Initialized on first use, because that loads the time zone database and most tools never log. */
     private static final class Formats {
         static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS", Locale.ROOT)
-                .withZone(ZoneId.systemDefault());
+                .withZone(LocalTimeZone.get());
         static final Abbreviator LOGGER = new TargetLengthBasedClassNameAbbreviator(20);
     }
 

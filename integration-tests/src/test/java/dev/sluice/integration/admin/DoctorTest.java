@@ -12,6 +12,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,14 +28,18 @@ final class DoctorTest {
     @Test
     void suggestsARemedyForADeadServer() throws Exception {
         OneboxLayout layout = OneboxLayout.onFreePorts(directory.resolve("data"), 1, 2);
-        Path config = Files.writeString(directory.resolve("replica-server.ini"), """
+        Path config = Files.writeString(
+                directory.resolve("replica-server.ini"),
+                String.format(
+                        Locale.ROOT,
+                        """
                 [apps.replica]
                 ports = %d
                 [meta_server]
                 server_list = %s
                 [replication]
                 data_dirs = %s
-                """.formatted(
+                """,
                         layout.replicaServers().get(0).port(),
                         layout.metaServers().get(0),
                         layout.directory().resolve("replica-1")));

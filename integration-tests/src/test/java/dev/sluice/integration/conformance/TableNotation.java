@@ -3,6 +3,7 @@ package dev.sluice.integration.conformance;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** Tokenizes the lines of a conformance table, and converts between its notation and bytes. */
 final class TableNotation {
@@ -62,7 +63,10 @@ final class TableNotation {
         StringBuilder text = new StringBuilder();
         for (byte b : bytes) {
             boolean plain = b > ' ' && b < 0x7f && b != '\\' && b != ':' && b != ',' && b != '*';
-            text.append(plain ? String.valueOf((char) b) : b == ' ' ? "\\s" : String.format("\\x%02x", b & 0xff));
+            text.append(
+                    plain
+                            ? String.valueOf((char) b)
+                            : b == ' ' ? "\\s" : String.format(Locale.ROOT, "\\x%02x", b & 0xff));
         }
         return bytes.length > 40 ? bytes.length + "-bytes" : text.toString();
     }

@@ -31,6 +31,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -288,8 +289,15 @@ final class ReplaceTest {
 
     private static Result startAsOf(String name, String mode, String time) {
         LoadSource set = cluster.source(name, LoadMode.MERGE);
-        return shell("start_bulk_load -a %s -c %s -p %s -r %s --as-of %s --mode %s"
-                .formatted(name, set.clusterName(), set.provider(), set.rootPath(), time, mode));
+        return shell(String.format(
+                Locale.ROOT,
+                "start_bulk_load -a %s -c %s -p %s -r %s --as-of %s --mode %s",
+                name,
+                set.clusterName(),
+                set.provider(),
+                set.rootPath(),
+                time,
+                mode));
     }
 
     private List<@Nullable String> firstValues() throws Exception {

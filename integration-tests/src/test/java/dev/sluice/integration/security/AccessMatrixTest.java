@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.StoredCheckpoint;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.integration.security.AccessMatrix.Entry;
 import dev.sluice.shell.OpenShell.Result;
 import dev.sluice.wire.admin.AppInfo;
@@ -14,7 +15,6 @@ import dev.sluice.wire.admin.AppStatus;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -205,9 +205,7 @@ class AccessMatrixTest {
                             case "$SETS" -> directory.resolve("sets").toString();
                             case "$BACKUPS" -> directory.resolve("backups").toString();
                             case "$LATER" ->
-                                LocalTime.now(ZoneId.systemDefault())
-                                                .plusHours(12)
-                                                .getHour() + ":00";
+                                LocalTime.now(LocalTimeZone.get()).plusHours(12).getHour() + ":00";
                             case "$EPOCH" ->
                                 cluster.client("root")
                                         .epochs()

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -122,15 +123,18 @@ final class RackCluster implements AutoCloseable {
         TlsSettings.Identity identity = authority
                 .issueForNames(server.host(), "server", server.host(), SHARED_NAME)
                 .identity();
-        String own = metas.contains(server) ? "data_dir = " + data : """
+        String own =
+                metas.contains(server) ? "data_dir = " + data : String.format(Locale.ROOT, """
                 [replication]
                 data_dirs = %s
                 rack = %s
                 disk_min_available_space_ratio = 0
-                """.formatted(data, server.rack());
+                """, data, server.rack());
         Path file = Files.writeString(
                 directory.resolve(server.host() + ".ini"),
-                CONFIGURATION.formatted(
+                String.format(
+                        Locale.ROOT,
+                        CONFIGURATION,
                         server.kind(),
                         server.host(),
                         server.equals(behindNat()) ? BEHIND_NAT : "",

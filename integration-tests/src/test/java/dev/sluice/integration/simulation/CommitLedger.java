@@ -12,6 +12,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -316,7 +317,7 @@ final class CommitLedger {
             if (each >= 32 && each < 127) {
                 text.append((char) each);
             } else {
-                text.append(String.format("<%02x>", each));
+                text.append(String.format(Locale.ROOT, "<%02x>", each));
             }
         }
         return text.toString();

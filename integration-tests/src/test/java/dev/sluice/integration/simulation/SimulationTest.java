@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -86,8 +87,11 @@ final class SimulationTest {
         assertThat(threads.awaitTermination(1, TimeUnit.HOURS)).isTrue();
         long seeds = last - first + 1;
         System.out.printf(
+                Locale.ROOT,
                 "%d seeds, %.1f ms of CPU each, saw %s%n",
-                seeds, TimeUnit.NANOSECONDS.toMicros(cpuNanos.get()) / 1000.0 / seeds, counts);
+                seeds,
+                TimeUnit.NANOSECONDS.toMicros(cpuNanos.get()) / 1000.0 / seeds,
+                counts);
         assertThat(failures).as(String.join(System.lineSeparator(), failures)).isEmpty();
         if (seeds >= 100) {
             requireCoverage(counts, seeds);

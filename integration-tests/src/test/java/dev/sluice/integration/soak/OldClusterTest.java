@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -407,7 +408,8 @@ final class OldClusterTest {
     private Map<String, Value> randomRows(int keysOfDay, int count) {
         Map<String, Value> rows = new TreeMap<>();
         for (int i = 0; i < count; i++) {
-            String key = "key%05d".formatted(keysOfDay * NEW_KEYS_PER_DAY + random.nextInt(KEYS_IN_USE));
+            String key =
+                    String.format(Locale.ROOT, "key%05d", keysOfDay * NEW_KEYS_PER_DAY + random.nextInt(KEYS_IN_USE));
             int lastDay = random.nextInt(3) == 0 ? cluster.clock().day() + random.nextInt(7) : Value.FOREVER;
             rows.put(key, new Value(randomText(), lastDay));
         }

@@ -1,6 +1,7 @@
 package dev.sluice.integration.soak;
 
 import dev.sluice.integration.soak.ModeledApp.Value;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
@@ -65,7 +66,7 @@ final class Upstream {
     }
 
     private static String key(int number) {
-        return "key%05d".formatted(number);
+        return String.format(Locale.ROOT, "key%05d", number);
     }
 
     private Value value(Random choices) {

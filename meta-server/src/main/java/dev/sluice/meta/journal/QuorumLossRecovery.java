@@ -12,6 +12,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -98,9 +99,9 @@ public final class QuorumLossRecovery {
                     return;
                 }
             } catch (OverlappingFileLockException e) {
-                throw new IOException(RUNNING.formatted(log.getParent()), e);
+                throw new IOException(String.format(Locale.ROOT, RUNNING, log.getParent()), e);
             }
-            throw new IOException(RUNNING.formatted(log.getParent()));
+            throw new IOException(String.format(Locale.ROOT, RUNNING, log.getParent()));
         }
     }
 

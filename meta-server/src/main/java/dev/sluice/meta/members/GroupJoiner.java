@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -182,7 +183,7 @@ public final class GroupJoiner implements AutoCloseable {
             }
         }
         if (!undecided && loop.nowMs() - leaderSeenMs > SOON_MS) {
-            logWaitReason(NO_LEADER.formatted(servers));
+            logWaitReason(String.format(Locale.ROOT, NO_LEADER, servers));
         }
         loop.schedule(isNew() ? FAST_POLL_MS : POLL_MS, this::pollServers);
     }
@@ -242,7 +243,8 @@ public final class GroupJoiner implements AutoCloseable {
                 return;
             }
             if (step instanceof GroupDiscovery.Step.Enter && group.isEmpty()) {
-                logWaitReason((undecided.lacksQuorum(loop.nowMs()) ? NO_QUORUM : NO_LEADER).formatted(servers));
+                logWaitReason(String.format(
+                        Locale.ROOT, undecided.lacksQuorum(loop.nowMs()) ? NO_QUORUM : NO_LEADER, servers));
                 return;
             }
             newcomer = null;

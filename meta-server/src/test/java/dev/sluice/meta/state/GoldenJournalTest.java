@@ -14,6 +14,7 @@ import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -51,7 +52,7 @@ final class GoldenJournalTest {
         MetaState state = MetaState.EMPTY;
         for (Line line : golden()) {
             state = state.replay(line.entry().records());
-            assertThat("%016x".formatted(state.digest()))
+            assertThat(String.format(Locale.ROOT, "%016x", state.digest()))
                     .as("digest after %s", line.json())
                     .isEqualTo(line.digest());
         }

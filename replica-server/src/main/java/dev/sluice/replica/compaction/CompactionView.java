@@ -4,6 +4,7 @@ import dev.sluice.replica.engine.Engine.CompactionMark;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 
 /**
  * The manual compaction progress of a replica.
@@ -53,7 +54,7 @@ public record CompactionView(CompactionMark last, long lastTookMs, long queuedAt
     }
 
     private static String time(long ms, ZoneId zone) {
-        return DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS")
+        return DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS", Locale.ROOT)
                 .format(Instant.ofEpochMilli(ms).atZone(zone));
     }
 }

@@ -5,6 +5,7 @@ import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.mutation.MutationCodec;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +69,7 @@ final class SegmentFormat {
         int start = bytes.position();
         long magic = bytes.getLong(start);
         if (magic != MAGIC) {
-            throw new BadHeaderException("magic number %x, expected %x".formatted(magic, MAGIC));
+            throw new BadHeaderException(String.format(Locale.ROOT, "magic number %x, expected %x", magic, MAGIC));
         }
         int version = bytes.getInt(start + 8);
         byte[] checked = new byte[HEADER_BYTES - 4];
@@ -142,7 +143,7 @@ final class SegmentFormat {
     }
 
     static String fileName(long sequence) {
-        return "%016d%s".formatted(sequence, SUFFIX);
+        return String.format(Locale.ROOT, "%016d%s", sequence, SUFFIX);
     }
 
     static boolean isSegment(String fileName) {

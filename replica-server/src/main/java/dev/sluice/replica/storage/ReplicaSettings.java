@@ -1,8 +1,8 @@
 package dev.sluice.replica.storage;
 
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.replication.Limits;
-import java.time.ZoneId;
 
 /**
  * Options of a replica.
@@ -35,7 +35,7 @@ public record ReplicaSettings(
             true,
             new Expiry(3_600_000, 10_000, 600),
             new Retention(1, 86_400_000),
-            new ManualCompaction.Settings(0, ZoneId.systemDefault()));
+            new ManualCompaction.Settings(0, LocalTimeZone.get()));
 
     /**
      * Settings for the removal of expired rows.

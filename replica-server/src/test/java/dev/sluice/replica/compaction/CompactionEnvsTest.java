@@ -7,6 +7,7 @@ import dev.sluice.replica.engine.Engine.CompactionMark;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -81,7 +82,7 @@ final class CompactionEnvsTest {
         assertThat(envs("periodic.trigger_time=" + "3:00,".repeat(10_000)).periodicTimes())
                 .hasSize(1);
         String all = IntStream.range(0, 1_440)
-                .mapToObj(minute -> "%d:%02d".formatted(minute / 60, minute % 60))
+                .mapToObj(minute -> String.format(Locale.ROOT, "%d:%02d", minute / 60, minute % 60))
                 .collect(Collectors.joining(","));
         assertThat(envs("periodic.trigger_time=" + all).periodicTimes()).hasSize(24);
     }

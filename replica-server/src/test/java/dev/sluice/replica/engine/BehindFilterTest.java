@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -169,7 +170,7 @@ final class BehindFilterTest {
 
     /** Some keys are longer than the lookup's first buffer. */
     private static byte[] key(int number) {
-        return bytes("%08d".formatted(number) + "k".repeat(number % 1_000 == 0 ? number / 20 : 0));
+        return bytes(String.format(Locale.ROOT, "%08d", number) + "k".repeat(number % 1_000 == 0 ? number / 20 : 0));
     }
 
     private byte[] value() {

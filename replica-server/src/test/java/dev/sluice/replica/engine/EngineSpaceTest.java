@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -212,7 +213,8 @@ final class EngineSpaceTest {
                 .mapToObj(i -> {
                     byte[] value = new byte[VALUE_BYTES];
                     random.nextBytes(value);
-                    return new RowChange(bytes("row%08d".formatted(i)), StoredValue.of(expiry, 0, value));
+                    return new RowChange(
+                            bytes(String.format(Locale.ROOT, "row%08d", i)), StoredValue.of(expiry, 0, value));
                 })
                 .toList();
     }

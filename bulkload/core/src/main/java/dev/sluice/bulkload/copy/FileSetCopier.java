@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.LongConsumer;
 
 /**
@@ -46,8 +47,8 @@ public final class FileSetCopier {
             List<Manifest> manifests = new ArrayList<>();
             for (int i = 0; i < described.manifests().size(); i++) {
                 Manifest manifest = described.manifests().get(i);
-                Manifest copied =
-                        manifest.renamed(number -> new SstFileName("%s-%05d.sst".formatted(copyName, number)));
+                Manifest copied = manifest.renamed(
+                        number -> new SstFileName(String.format(Locale.ROOT, "%s-%05d.sst", copyName, number)));
                 Iterator<SstFile> targets = copied.allFiles().iterator();
                 for (SstFile file : manifest.allFiles()) {
                     stop.throwIfStopped();

@@ -20,6 +20,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -287,7 +288,9 @@ final class FileDownload {
 
     private String crcFault(SstFacts facts) {
         int found = (int) crc.getValue();
-        return found == facts.crc32c() ? "" : "expected crc32c %08x, found %08x".formatted(facts.crc32c(), found);
+        return found == facts.crc32c()
+                ? ""
+                : String.format(Locale.ROOT, "expected crc32c %08x, found %08x", facts.crc32c(), found);
     }
 
     private void deletePart() throws IOException {

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
@@ -75,7 +76,8 @@ class SstRepackerTest {
         TreeMap<String, String> expected = new TreeMap<>();
         List<Path> sources = new ArrayList<>();
         for (int i = 0; i < 2 * SstMerge.OPEN_MAX; i++) {
-            Map<String, String> rows = Map.of("k%05d-0".formatted(i), "v", "k%05d-1".formatted(i), "w" + i);
+            Map<String, String> rows = Map.of(
+                    String.format(Locale.ROOT, "k%05d-0", i), "v", String.format(Locale.ROOT, "k%05d-1", i), "w" + i);
             expected.putAll(rows);
             sources.add(write(Integer.toString(i), new TreeMap<>(rows)));
         }
@@ -147,7 +149,7 @@ class SstRepackerTest {
     void aDamagedBlockIsTheSourcesFault() throws Exception {
         TreeMap<String, String> rows = new TreeMap<>();
         for (int i = 0; i < 2_000; i++) {
-            rows.put("k%05d".formatted(i), "value " + i);
+            rows.put(String.format(Locale.ROOT, "k%05d", i), "value " + i);
         }
         Path file = write("damaged", rows);
         byte[] content = Files.readAllBytes(file);
@@ -163,7 +165,7 @@ class SstRepackerTest {
     void aStopSignalEndsTheRepack() throws Exception {
         TreeMap<String, String> rows = new TreeMap<>();
         for (int i = 0; i < 10_000; i++) {
-            rows.put("k%05d".formatted(i), "value");
+            rows.put(String.format(Locale.ROOT, "k%05d", i), "value");
         }
         Path file = write("many", rows);
         StopSignal stop = new StopSignal();

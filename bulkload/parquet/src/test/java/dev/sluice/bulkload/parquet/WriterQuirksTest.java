@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.apache.parquet.format.CompressionCodec;
 import org.apache.parquet.format.DataPageHeaderV2;
 import org.apache.parquet.format.DictionaryPageHeader;
@@ -51,9 +52,9 @@ class WriterQuirksTest {
     }
 
     private static TestFile indexed(String name, int start, int stop, int step) throws IOException {
-        String metadata = """
+        String metadata = String.format(Locale.ROOT, """
                 {"index_columns": [{"kind": "range", "name": %s, "start": %s, "stop": %s, "step": %s}],
-                "attributes": {"mean": NaN}}""".formatted(name, start, stop, step);
+                "attributes": {"mean": NaN}}""", name, start, stop, step);
         return new TestFile(2, 1, VALUE).metadata("pandas", metadata).column("", "", "a", "b");
     }
 

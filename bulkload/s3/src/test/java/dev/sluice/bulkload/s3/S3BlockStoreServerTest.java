@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -129,7 +130,7 @@ class S3BlockStoreServerTest {
                 serverDirectory.resolve("data").resolve(BUCKET).resolve(prefix).resolve("many"));
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 1500; i++) {
-            names.add(String.format("%05d.sst", i));
+            names.add(String.format(Locale.ROOT, "%05d.sst", i));
             Files.writeString(files.resolve(names.get(i)), "x");
         }
         Files.createDirectories(files.resolve("below"));

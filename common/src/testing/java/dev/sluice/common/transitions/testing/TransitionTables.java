@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -22,7 +23,8 @@ public final class TransitionTables {
 
     /** Appends one transition. */
     public static void row(StringBuilder table, String state, String event, String outcome) {
-        table.append(String.format("%-24s | %-31s | %s", state, event, outcome)).append('\n');
+        table.append(String.format(Locale.ROOT, "%-24s | %-31s | %s", state, event, outcome))
+                .append('\n');
     }
 
     /** The table in the file, which is first replaced by the actual one if an update was requested. */
@@ -41,7 +43,9 @@ public final class TransitionTables {
             String from = firstWord(cells[0]);
             Matcher next = NEXT.matcher(cells[2].strip());
             if (next.matches() && !next.group(1).equals(from)) {
-                events.computeIfAbsent(String.format("%-11s %-11s", from, next.group(1)), key -> new LinkedHashSet<>())
+                events.computeIfAbsent(
+                                String.format(Locale.ROOT, "%-11s %-11s", from, next.group(1)),
+                                key -> new LinkedHashSet<>())
                         .add(firstWord(cells[1]));
             }
         }

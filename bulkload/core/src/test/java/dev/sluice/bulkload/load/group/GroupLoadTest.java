@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -118,7 +119,7 @@ class GroupLoadTest {
                             .hasReachedGoal(N1))
                     .map(LoadGoal::name)
                     .collect(Collectors.joining(", "));
-            table.append(String.format(" * %-11s %s%n", state.phase(), reached.isEmpty() ? "-" : reached));
+            table.append(String.format(Locale.ROOT, " * %-11s %s%n", state.phase(), reached.isEmpty() ? "-" : reached));
         }
 
         assertThat(Files.readString(Path.of("src/main/java/dev/sluice/bulkload/load/group/package-info.java")))
