@@ -2,6 +2,8 @@ package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +13,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -35,7 +36,7 @@ final class BehindFilter {
     private static final int BYTES_PER_WRITTEN_KEY = 64;
 
     private final RocksDatabase database;
-    private final ColumnFamilyHandle family;
+    private final Generation generation;
     private final long loadId;
     private final List<Path> staged;
     private final int expiryNow;
@@ -51,9 +52,9 @@ final class BehindFilter {
     private long writtenBytes;
 
     /** Creates a filter; {@code expiryNow} is the expected time of the publish, in seconds since 2016. */
-    BehindFilter(RocksDatabase database, ColumnFamilyHandle family, long loadId, List<Path> staged, int expiryNow) {
+    BehindFilter(RocksDatabase database, Generation generation, long loadId, List<Path> staged, int expiryNow) {
         this.database = database;
-        this.family = family;
+        this.generation = generation;
         this.loadId = loadId;
         this.staged = List.copyOf(staged);
         this.expiryNow = expiryNow;
@@ -87,7 +88,9 @@ final class BehindFilter {
      */
     void run(List<Path> stagedLinks) throws RocksDBException, IOException {
         links = List.copyOf(stagedLinks);
-        try (ExistingRows existing = new ExistingRows(database.db(), family)) {
+        try (Pin<Family> family = generation.pin();
+                ExistingRows existing =
+                        new ExistingRows(database.db(), family.get().handle())) {
             for (Path link : links) {
                 try (LoadedFile loaded = new LoadedFile(link)) {
                     if (winsEntirely(loaded, existing)) {
@@ -143,7 +146,9 @@ final class BehindFilter {
         }
         List<Path> files = new ArrayList<>(filtered);
         if (!keys.isEmpty()) {
-            try (ExistingRows existing = new ExistingRows(database.db(), family)) {
+            try (Pin<Family> family = generation.pin();
+                    ExistingRows existing =
+                            new ExistingRows(database.db(), family.get().handle())) {
                 for (Path link : links) {
                     correct(link, keys, existing, publishExpiryNow).ifPresent(files::add);
                 }

@@ -16,12 +16,12 @@ public interface EngineFactory extends AutoCloseable {
         return open(directory, false);
     }
 
-    /** Current usage of the shared block cache; 0 if there is none. */
+    /** Current usage of the shared block cache; 0 if there is none, or the factory is closed. */
     default long blockCacheBytesUsed() {
         return 0;
     }
 
-    /** Frees the shared resources. All engines must be closed first. */
+    /** Rejects new engines, and frees the shared resources once all engines are closed. */
     @Override
     void close();
 }

@@ -26,6 +26,7 @@ final class ExistingRows implements AutoCloseable {
     private final ColumnFamilyHandle family;
     private final PerfLevel perfLevelBefore;
     private final PerfContext counters;
+    private final Thread owner = Thread.currentThread();
     private final Snapshot snapshot;
     private final boolean ownsSnapshot;
     private BoundedIterator rows;
@@ -95,6 +96,11 @@ final class ExistingRows implements AutoCloseable {
 
     /** The number of deleted keys that all iterators of this thread have skipped so far. */
     long skippedTombstones() {
+        if (!owner.equals(Thread.currentThread())) {
+            // The counters are thread-local native memory, which is freed when their thread ends.
+            throw new IllegalStateException(
+                    "deleted keys can be read only by thread " + owner.getName() + ", which began the read");
+        }
         return counters.getInternalDeleteSkippedCount();
     }
 

@@ -1,40 +1,99 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
-import org.rocksdb.RocksDB;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * One generation of rows, stored in its own column family. Readers pin it, so that its handle is closed, and the space of a dropped family
- * freed, only after the last reader. It keeps the database open until then.
+ * One generation of rows, stored in its own column family. The family is reachable only through a pin, so the space of a dropped
+ * generation is freed only after its last reader. The generation pins the database until it is closed and unused.
  */
 final class Generation {
     private static final String PREFIX = "gen-";
 
     private final long id;
-    private final ColumnFamilyHandle family;
+    private final NativeRefCount<Family> family;
     private final StallLimits stallLimits = new StallLimits();
-    private final NativeRefCount pins;
     /** Size of the expired rows removed since the last compaction or restart. */
     private final AtomicLong expiredBytes = new AtomicLong();
 
     private volatile boolean compacts;
+    private volatile boolean dropped;
 
-    /** Wraps a column family; {@code freed} runs once, after its handle is closed. */
-    Generation(long id, ColumnFamilyHandle family, boolean compacts, Runnable freed) {
+    /** The native side of a generation. */
+    record Family(Generation generation, RocksDatabase database, ColumnFamilyHandle handle) {
+        byte @Nullable [] get(ReadOptions options, byte[] key) throws RocksDBException {
+            return database.hideTombstone(database.db().get(handle, options, key));
+        }
+
+        /** See {@link ReadableRows#getFromMemory}; the options restrict the read to the cache. */
+        byte @Nullable [] getFromMemory(ReadOptions options, byte[] key) {
+            try {
+                byte[] value = get(options, key);
+                // RocksDB gives an empty value if a file is not open yet, as after an ingest.
+                return value == null || value.length > 0 ? value : ReadableRows.NOT_IN_MEMORY;
+            } catch (RocksDBException e) {
+                // A block is uncached or corrupt. The fallback read from disk finds out which.
+                return ReadableRows.NOT_IN_MEMORY;
+            }
+        }
+
+        List<LiveFileMetaData> files() throws RocksDBException {
+            return database.filesOf(handle);
+        }
+
+        boolean hasUnflushedRows() throws RocksDBException {
+            return database.hasUnflushedRows(handle);
+        }
+
+        /**
+         * Called once the generation is current. Before, a compaction would need unreserved space, because the staged files keep its
+         * input, and a corrupt staged file would stop the writes to all generations.
+         */
+        void enableCompactions() throws RocksDBException {
+            if (!generation.compacts) {
+                database.db()
+                        .setOptions(
+                                handle,
+                                MutableColumnFamilyOptions.builder()
+                                        .setDisableAutoCompactions(false)
+                                        .build());
+                generation.compacts = true;
+            }
+        }
+
+        void holdStallLimits() throws RocksDBException {
+            generation.stallLimits.hold(database.db(), handle);
+        }
+
+        void releaseStallLimits() {
+            generation.stallLimits.release();
+        }
+    }
+
+    /** Wraps a column family of the database, and takes over the pin. */
+    Generation(Path directory, long id, Pin<RocksDatabase> database, ColumnFamilyHandle handle, boolean compacts) {
         this.compacts = compacts;
         this.id = id;
-        this.family = family;
-        pins = new NativeRefCount(() -> {
-            family.close();
-            freed.run();
-        });
+        family = new NativeRefCount<>(
+                new Family(this, database.get(), handle),
+                unused -> {
+                    // The database uses and closes the handles of all families that are not dropped.
+                    if (dropped) {
+                        handle.close();
+                    }
+                    database.close();
+                },
+                directory + ": generation " + id + " is dropped, or the engine is closed");
     }
 
     /** Id of the load that created this generation; 0 for the initial one. */
@@ -42,12 +101,29 @@ final class Generation {
         return id;
     }
 
-    ColumnFamilyHandle family() {
-        return family;
+    /** Throws if the generation is dropped or closed. */
+    Pin<Family> pin() {
+        return family.pin();
     }
 
-    NativeRefCount pins() {
-        return pins;
+    /** Null if the generation is dropped or closed. */
+    @Nullable
+    Pin<Family> tryPin() {
+        return family.tryPin();
+    }
+
+    /** Drops the family. Existing pins can still read it. */
+    void drop() throws RocksDBException {
+        try (Pin<Family> pin = pin()) {
+            pin.get().database().dropGeneration(id);
+            dropped = true;
+            close();
+        }
+    }
+
+    /** Rejects new pins. */
+    void close() {
+        family.close();
     }
 
     long expiredBytes() {
@@ -59,39 +135,22 @@ final class Generation {
         expiredBytes.addAndGet(bytes);
     }
 
-    /**
-     * Called once the generation is current. Before, a compaction would need unreserved space, because the staged files keep its input, and
-     * a corrupt staged file would stop the writes to all generations.
-     */
-    void enableCompactions(RocksDB db) throws RocksDBException {
-        if (!compacts) {
-            db.setOptions(
-                    family,
-                    MutableColumnFamilyOptions.builder()
-                            .setDisableAutoCompactions(false)
-                            .build());
-            compacts = true;
+    void liftStallLimitsFor(List<Path> files) throws RocksDBException, IOException {
+        try (Pin<Family> pin = pin()) {
+            stallLimits.liftFor(pin.get().database().db(), pin.get().handle(), files);
         }
     }
 
-    void liftStallLimitsFor(RocksDB db, List<Path> files) throws RocksDBException, IOException {
-        stallLimits.liftFor(db, family, files);
+    void liftStallLimitsIfCrowded() throws RocksDBException {
+        try (Pin<Family> pin = pin()) {
+            stallLimits.liftIfCrowded(pin.get().database().db(), pin.get().handle());
+        }
     }
 
-    void holdStallLimits(RocksDB db) throws RocksDBException {
-        stallLimits.hold(db, family);
-    }
-
-    void releaseStallLimits() {
-        stallLimits.release();
-    }
-
-    void liftStallLimitsIfCrowded(RocksDB db) throws RocksDBException {
-        stallLimits.liftIfCrowded(db, family);
-    }
-
-    void settleStallLimits(RocksDB db) throws RocksDBException {
-        stallLimits.settle(db, family);
+    void settleStallLimits() throws RocksDBException {
+        try (Pin<Family> pin = pin()) {
+            stallLimits.settle(pin.get().database().db(), pin.get().handle());
+        }
     }
 
     static String familyName(long id) {

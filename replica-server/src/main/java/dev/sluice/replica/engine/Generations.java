@@ -1,5 +1,7 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -12,13 +14,12 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 
 /**
- * Tracks the generations of one partition: which are kept, which is current, and which are pinned. Each open generation keeps the database
- * open.
+ * Tracks the generations of one partition: which are kept, and which is current. Owns the database, and holds no native handle
+ * without a pin, so it may be used after it is closed.
  */
 final class Generations {
     private final Path directory;
-    private final RocksDatabase database;
-    private final NativeRefCount databasePins;
+    private final NativeRefCount<RocksDatabase> databasePins;
     /** All published generations that are not dropped, including the current one. */
     private final ConcurrentNavigableMap<Long, Generation> published = new ConcurrentSkipListMap<>();
 
@@ -32,8 +33,7 @@ final class Generations {
     /** Loads the generations that exist in the database. */
     Generations(Path directory, RocksDatabase database, long publishedLoadId) throws RocksDBException {
         this.directory = directory;
-        this.database = database;
-        databasePins = new NativeRefCount(database::close);
+        databasePins = new NativeRefCount<>(database, RocksDatabase::close, directory + ": the engine is closed");
         long currentId = database.read(Fact.GENERATION);
         Optional<ServingOrder> recorded = database.readServingOrder();
         order = recorded.orElse(ServingOrder.EMPTY);
@@ -54,10 +54,7 @@ final class Generations {
     }
 
     private Generation opened(long id, ColumnFamilyHandle family, boolean compacts) {
-        if (!databasePins.pin()) {
-            throw new IllegalStateException(directory + ": cannot open a generation because the database is closed");
-        }
-        Generation made = new Generation(id, family, compacts, databasePins::unpin);
+        Generation made = new Generation(directory, id, databasePins.pin(), family, compacts);
         open.add(made);
         return made;
     }
@@ -84,14 +81,10 @@ final class Generations {
     /** See {@link Engine#isEmptyGeneration}. */
     boolean isEmpty(long id) throws RocksDBException {
         Generation kept = published.get(id);
-        if (kept == null || kept == current || !kept.pins().pin()) {
-            return false;
-        }
-        try {
-            return !database.hasUnflushedRows(kept.family())
-                    && database.filesOf(kept.family()).isEmpty();
-        } finally {
-            kept.pins().unpin();
+        try (Pin<Family> pin = kept == null || kept == current ? null : kept.tryPin()) {
+            return pin != null
+                    && !pin.get().hasUnflushedRows()
+                    && pin.get().files().isEmpty();
         }
     }
 
@@ -106,8 +99,10 @@ final class Generations {
     }
 
     /** Creates an empty generation, which is hidden until {@link #switchTo}. */
-    Generation create(long id) throws RocksDBException {
-        return opened(id, database.createGeneration(id), false);
+    synchronized Generation create(long id) throws RocksDBException {
+        try (Pin<RocksDatabase> database = databasePins.pin()) {
+            return opened(id, database.get().createGeneration(id), false);
+        }
     }
 
     void switchTo(Generation next) {
@@ -115,32 +110,29 @@ final class Generations {
         current = next;
     }
 
-    /** See {@link Generation#enableCompactions}. */
+    /** See {@link Family#enableCompactions}. */
     void enableCompactions() throws RocksDBException {
-        Generation now = current;
-        if (now.pins().pin()) {
-            try {
-                now.enableCompactions(database.db());
-            } finally {
-                now.pins().unpin();
+        try (Pin<Family> pin = current.tryPin()) {
+            if (pin != null) {
+                pin.get().enableCompactions();
             }
         }
     }
 
     /** Drops the generation. Its space is freed once it is no longer pinned. */
     void drop(Generation generation) throws RocksDBException {
-        database.dropGeneration(generation.id());
+        generation.drop();
         open.remove(generation);
-        generation.pins().close();
         published.remove(generation.id(), generation);
     }
 
-    /** Pins and returns the current generation. The caller must unpin it. */
-    Generation pinCurrent() {
+    /** Pins the current generation, and with it the database. */
+    Pin<Family> pinCurrent() {
         while (true) {
             Generation now = current;
-            if (!stopped && now.pins().pin()) {
-                return now;
+            Pin<Family> pin = stopped ? null : now.tryPin();
+            if (pin != null) {
+                return pin;
             }
             // Either another generation has become current meanwhile, or the engine is closed.
             if (now == current) {
@@ -154,9 +146,9 @@ final class Generations {
         stopped = true;
     }
 
-    /** Closes the database once no generation is pinned. */
-    void close() {
-        open.forEach(each -> each.pins().close());
+    /** Closes the database once no generation is pinned. Excludes {@link #create}, whose generation would keep it open. */
+    synchronized void close() {
+        open.forEach(Generation::close);
         databasePins.close();
     }
 

@@ -10,6 +10,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -32,7 +33,7 @@ final class IngestLinks {
         files.createDirectories(directory);
         List<Path> links = new ArrayList<>(staged.size());
         for (Path file : staged) {
-            Path link = directory.resolve("%06d.sst".formatted(links.size()));
+            Path link = directory.resolve(String.format(Locale.ROOT, "%06d.sst", links.size()));
             files.link(file, link);
             links.add(link);
         }

@@ -1,6 +1,8 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.StepListener.Step;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -300,8 +302,7 @@ final class Ingestion {
         boolean isComplete = false;
         try {
             List<Path> linked = relink(staged);
-            BehindFilter made =
-                    new BehindFilter(database, generations.current().family(), publish.loadId(), staged, expiryNow);
+            BehindFilter made = new BehindFilter(database, generations.current(), publish.loadId(), staged, expiryNow);
             // Register first: the filter is notified of later writes, and its snapshot has the earlier ones.
             filter = made;
             made.run(linked);
@@ -364,7 +365,7 @@ final class Ingestion {
 
     private void liftStallLimitsFor(Generation generation, Publish publish, List<Path> linked) throws RocksDBException {
         try {
-            generation.liftStallLimitsFor(database.db(), linked);
+            generation.liftStallLimitsFor(linked);
         } catch (IOException e) {
             throw RocksEngine.failure(directory, "the files of load " + publish.loadId() + " cannot be read", e);
         }
@@ -415,21 +416,26 @@ final class Ingestion {
 
     private void ingest(Generation target, List<Path> linked) throws RocksDBException {
         // Never enable write_global_seqno: it would modify the staged files.
-        try (IngestExternalFileOptions options = new IngestExternalFileOptions()
-                .setMoveFiles(true)
-                .setSnapshotConsistency(true)
-                .setAllowGlobalSeqNo(true)
-                .setAllowBlockingFlush(true)
-                .setWriteGlobalSeqno(false)) {
+        try (Pin<Family> family = target.pin();
+                IngestExternalFileOptions options = new IngestExternalFileOptions()
+                        .setMoveFiles(true)
+                        .setSnapshotConsistency(true)
+                        .setAllowGlobalSeqNo(true)
+                        .setAllowBlockingFlush(true)
+                        .setWriteGlobalSeqno(false)) {
             database.db()
                     .ingestExternalFile(
-                            target.family(), linked.stream().map(Path::toString).toList(), options);
+                            family.get().handle(),
+                            linked.stream().map(Path::toString).toList(),
+                            options);
         }
     }
 
     private List<Path> liveFiles() throws RocksDBException {
-        return database.filesOf(generations.current().family()).stream()
-                .map(file -> Path.of(file.path() + file.fileName()))
-                .toList();
+        try (Pin<Family> family = generations.current().pin()) {
+            return family.get().files().stream()
+                    .map(file -> Path.of(file.path() + file.fileName()))
+                    .toList();
+        }
     }
 }

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -141,7 +142,7 @@ final class KeptWrites {
             round = current;
         }
         files.createDirectories(directory);
-        Path file = directory.resolve("%06d.sst".formatted(fileCount));
+        Path file = directory.resolve(String.format(Locale.ROOT, "%06d.sst", fileCount));
         try (HistoryCursor writes = new HistoryCursor(
                         database,
                         fromMs,

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.engine.Generation.Family;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
@@ -37,8 +38,8 @@ final class LevelCompaction {
     /**
      * Estimates the temporary disk space of a compaction. Level 0 is compacted in one piece, the other levels in pieces of limited size.
      */
-    long bytes(Generation target, boolean rewritesLast) throws RocksDBException {
-        List<LiveFileMetaData> files = database.filesOf(target.family());
+    long bytes(Family target, boolean rewritesLast) throws RocksDBException {
+        List<LiveFileMetaData> files = target.files();
         boolean isOneLevel = files.stream()
                         .mapToInt(LiveFileMetaData::level)
                         .filter(level -> level > 0)
@@ -67,13 +68,13 @@ final class LevelCompaction {
     }
 
     /**
-     * See {@link Engine#compact}; the caller has pinned the generation.
+     * See {@link Engine#compact}.
      *
      * @param isCurrent whether the generation is still current; evaluated under the publish lock
      */
-    void compact(Generation target, BooleanSupplier isCurrent, int targetLevel, boolean rewritesLast)
+    void compact(Family target, BooleanSupplier isCurrent, int targetLevel, boolean rewritesLast)
             throws RocksDBException {
-        boolean isForced = rewritesLast || isFragmented(database.filesOf(target.family()));
+        boolean isForced = rewritesLast || isFragmented(target.files());
         try (CompactRangeOptions options = new CompactRangeOptions()
                 // Otherwise no other compaction of this engine runs, and level 0 fills up.
                 .setExclusiveManualCompaction(false)
@@ -85,9 +86,9 @@ final class LevelCompaction {
             if (targetLevel != Engine.ANY_LEVEL) {
                 options.setChangeLevel(true).setTargetLevel(Math.min(targetLevel, database.lastLevel()));
             }
-            begin(target, isCurrent, options);
+            begin(target.generation(), isCurrent, options);
             try {
-                database.db().compactRange(target.family(), null, null, options);
+                database.db().compactRange(target.handle(), null, null, options);
             } catch (RocksDBException e) {
                 if (!isOnlyMissingTheLevel(e, targetLevel)) {
                     throw e;

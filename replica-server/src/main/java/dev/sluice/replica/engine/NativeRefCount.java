@@ -1,67 +1,92 @@
 package dev.sluice.replica.engine;
 
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** A reference count for a native resource, which is freed after its last user. A use after free would crash the process. */
-final class NativeRefCount {
-    private final Runnable free;
-    private int users;
-    private boolean closed;
-    private boolean freed;
+/**
+ * Owns an object with native handles, whose use after free would crash the process. The object is reachable only through a {@link Pin},
+ * and is freed once the count is closed and the last pin is released. Lock-free.
+ */
+final class NativeRefCount<T> {
+    private static final int CLOSED = Integer.MIN_VALUE;
 
-    /** Creates an open count; {@code free} runs once, when it is closed and unused. */
-    NativeRefCount(Runnable free) {
+    private final T resource;
+    private final Consumer<T> free;
+    private final String closedMessage;
+    /** The number of pins, plus the bit {@link #CLOSED}. */
+    private final AtomicInteger state = new AtomicInteger();
+
+    private final CountDownLatch freed = new CountDownLatch(1);
+
+    /** Takes ownership of the resource. {@code free} runs once, on the thread that closes the count or releases the last pin. */
+    NativeRefCount(T resource, Consumer<T> free, String closedMessage) {
+        this.resource = resource;
         this.free = free;
+        this.closedMessage = closedMessage;
     }
 
-    /** Acquires a reference. Returns false if already closed. */
-    synchronized boolean pin() {
-        if (closed) {
-            return false;
+    /** Keeps the resource from being freed. It has one owner, which must not keep the resource after closing the pin. */
+    static final class Pin<T> implements AutoCloseable {
+        private @Nullable NativeRefCount<T> count;
+
+        private Pin(NativeRefCount<T> count) {
+            this.count = count;
         }
-        users++;
-        return true;
+
+        T get() {
+            if (count == null) {
+                throw new IllegalStateException("a native resource was used after its pin was released");
+            }
+            return count.resource;
+        }
+
+        @Override
+        public void close() {
+            NativeRefCount<T> held = count;
+            count = null;
+            if (held != null && held.state.decrementAndGet() == CLOSED) {
+                held.free();
+            }
+        }
     }
 
-    void unpin() {
-        boolean last;
-        synchronized (this) {
-            users--;
-            last = closed && users == 0;
+    /** Throws {@link EngineException} if the count is closed. */
+    Pin<T> pin() {
+        Pin<T> pin = tryPin();
+        if (pin == null) {
+            throw new EngineException(closedMessage);
         }
-        if (last) {
-            free();
-        }
+        return pin;
     }
 
-    /** Rejects new references, and frees the resource now or after the last unpin. Idempotent. */
+    /** Null if the count is closed. */
+    @Nullable
+    Pin<T> tryPin() {
+        for (int pins = state.get(); pins >= 0; pins = state.get()) {
+            if (state.compareAndSet(pins, pins + 1)) {
+                return new Pin<>(this);
+            }
+        }
+        return null;
+    }
+
+    /** Rejects new pins, and frees the resource now or with the last pin. Idempotent. */
     void close() {
-        boolean now;
-        synchronized (this) {
-            now = !closed && users == 0;
-            closed = true;
-        }
-        if (now) {
+        if (state.getAndUpdate(pins -> pins | CLOSED) == 0) {
             free();
         }
     }
 
     /** Waits until the resource is freed. Returns false on timeout. */
-    synchronized boolean awaitFreed(long timeoutMs) throws InterruptedException {
-        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        long leftMs = timeoutMs;
-        while (!freed && leftMs > 0) {
-            wait(leftMs);
-            leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
-        }
-        return freed;
+    boolean awaitFreed(long timeoutMs) throws InterruptedException {
+        return freed.getCount() == 0 || freed.await(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     private void free() {
-        free.run();
-        synchronized (this) {
-            freed = true;
-            notifyAll();
-        }
+        free.accept(resource);
+        freed.countDown();
     }
 }

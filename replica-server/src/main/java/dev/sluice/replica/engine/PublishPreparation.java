@@ -1,5 +1,7 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -13,29 +15,26 @@ import org.rocksdb.RocksDBException;
 /**
  * Runs the work of {@link Ingestion} that precedes a publish, concurrently with the mutations of its engine.
  *
- * @param works keeps the engine open
  * @param publishing excludes the publish itself and RocksDB checkpoints
  */
 record PublishPreparation(
-        Path directory,
-        Engine engine,
-        RocksDatabase database,
-        Generations generations,
-        Ingestion ingestion,
-        NativeRefCount works,
-        Lock publishing) {
+        Path directory, Engine engine, Generations generations, NativeRefCount<OpenEngine> parts, Lock publishing) {
     private interface Work {
+        boolean run(Ingestion ingestion) throws RocksDBException;
+    }
+
+    private interface LockedWork {
         boolean run() throws RocksDBException;
     }
 
     /** See {@link Engine#stagePublish}. */
     boolean stage(Publish publish, List<Path> staged, LongConsumer reserve) {
-        return whileOpen(publish, () -> ifUnpublished(publish, () -> ingestion.stage(publish, staged, reserve)));
+        return whileOpen(publish, ingestion -> ifUnpublished(publish, () -> ingestion.stage(publish, staged, reserve)));
     }
 
     /** See {@link Engine#preparePublish}. */
     void prepare(Publish publish, List<Path> staged) {
-        whileOpen(publish, () -> {
+        whileOpen(publish, ingestion -> {
             boolean fillsLevel0 = ifUnpublished(publish, () -> ingestion.prepare(publish, staged));
             // Flush last, because an ingest blocks writes while it flushes the rows written since.
             if (isUnpublished(publish) && wouldFlush(publish)) {
@@ -47,28 +46,26 @@ record PublishPreparation(
 
     /** See {@link Engine#discardPrepared}. */
     void discard() {
-        if (!works.pin()) {
-            return; // opening the engine discards it
-        }
-        publishing.lock();
-        try {
-            ingestion.discard();
+        try (Pin<OpenEngine> open = parts.tryPin()) {
+            if (open == null) {
+                return; // opening the engine discards it
+            }
+            publishing.lock();
+            try {
+                open.get().ingestion().discard();
+            } finally {
+                publishing.unlock();
+            }
         } catch (RocksDBException | IOException e) {
             throw RocksEngine.failure(directory, "the files of an unpublished load cannot be deleted", e);
-        } finally {
-            publishing.unlock();
-            works.unpin();
         }
     }
 
     private boolean wouldFlush(Publish publish) throws RocksDBException {
-        Generation current = generations.pinCurrent();
-        try {
+        try (Pin<Family> current = generations.pinCurrent()) {
             boolean ingestsIntoCurrent = publish.mode() == LoadMode.MERGE || publish.mode() == LoadMode.BEHIND;
-            return (ingestsIntoCurrent && database.hasUnflushedRows(current.family()))
-                    || database.readPersisted(Fact.PUBLISHED_LOAD) != engine.publishedLoadId();
-        } finally {
-            current.pins().unpin();
+            return (ingestsIntoCurrent && current.get().hasUnflushedRows())
+                    || current.get().database().readPersisted(Fact.PUBLISHED_LOAD) != engine.publishedLoadId();
         }
     }
 
@@ -77,7 +74,7 @@ record PublishPreparation(
     }
 
     /** Checks under the lock, because files created after the publish would only waste space. */
-    private boolean ifUnpublished(Publish publish, Work work) throws RocksDBException {
+    private boolean ifUnpublished(Publish publish, LockedWork work) throws RocksDBException {
         publishing.lock();
         try {
             return isUnpublished(publish) && work.run();
@@ -87,15 +84,10 @@ record PublishPreparation(
     }
 
     private boolean whileOpen(Publish publish, Work work) {
-        if (!works.pin()) {
-            throw new EngineException(directory + ": the engine is closed");
-        }
-        try {
-            return work.run();
+        try (Pin<OpenEngine> open = parts.pin()) {
+            return work.run(open.get().ingestion());
         } catch (RocksDBException e) {
             throw RocksEngine.failure(directory, "load " + publish.loadId() + " cannot be prepared", e);
-        } finally {
-            works.unpin();
         }
     }
 }

@@ -69,7 +69,10 @@ final class RocksDatabase implements AutoCloseable {
     private final RocksDB db;
     private final ColumnFamilyHandle history;
     private final ColumnFamilyHandle internal;
-    /** By generation id. Families are created and dropped under the write lock, and flushed under the read lock. */
+    /**
+     * By generation id. Families are created and dropped under the write lock, and used under the read lock. Only {@link #close} closes
+     * a handle that is in this map.
+     */
     private final NavigableMap<Long, ColumnFamilyHandle> generations = new TreeMap<>();
 
     private final ReadWriteLock generationsLock = new ReentrantReadWriteLock();

@@ -1,6 +1,8 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
 import dev.sluice.replica.engine.StepListener.Step;
 import dev.sluice.replica.mutation.Change.HistoryMark;
@@ -17,7 +19,6 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -29,21 +30,18 @@ import org.rocksdb.WriteBatch;
  * ingested load may therefore be replayed; this is detected by a live file with the inode of a staged file. Earlier writes lost in such a
  * crash are outside the ingested key ranges, because RocksDB flushes overlapping ones before it ingests. Replaying them after the ingest
  * therefore gives the same result.
+ *
+ * <p>No field gives access to a native handle without a pin: see {@link OpenEngine} and {@link Generation}.
  */
 final class RocksEngine implements Engine {
     private final Path directory;
     private final Supplier<RocksSettings> settings;
-    private final RocksDatabase database;
     private final StepListener steps;
-    private final LevelCompaction compaction;
     private final Generations generations;
-    private final HistoryStore history;
-    private final Ingestion ingestion;
+    private final Supplier<WriteHistory> historyState;
     private final PublishPreparation preparation;
-    private final SpaceAmplificationSurvey waste;
-    private final FileVerifier verifier;
-    /** Pinned by operations that span generations. All column family handles stay open until the last of them ends. */
-    private final NativeRefCount works;
+    /** The generations are closed only after its last pin. */
+    private final NativeRefCount<OpenEngine> parts;
 
     /** Held by a publish, its preparation and a checkpoint. A checkpoint must not contain an ingest without its published load id. */
     private final ReentrantLock publishing = new ReentrantLock();
@@ -57,25 +55,28 @@ final class RocksEngine implements Engine {
     private RocksEngine(Path directory, RocksDatabase database, Supplier<RocksSettings> settings, StepListener steps)
             throws RocksDBException, IOException {
         this.directory = directory;
-        this.database = database;
         this.settings = settings;
         this.steps = steps;
-        compaction = new LevelCompaction(directory, database, publishing);
         appliedDecree = database.read(Fact.DECREE);
         publishedLoadId = database.read(Fact.PUBLISHED_LOAD);
         epoch = database.read(Fact.EPOCH);
         writesSinceSwitch = database.read(Fact.WRITES_SINCE_SWITCH);
         lastCompaction = new CompactionMark(database.read(Fact.COMPACTED_FOR), database.read(Fact.COMPACTED_AT));
         generations = new Generations(directory, database, publishedLoadId);
-        history = new HistoryStore(database, appliedDecree);
+        HistoryStore history = new HistoryStore(database, appliedDecree);
+        historyState = history::state;
         KeptWrites keptWrites = new KeptWrites(directory, database, history);
-        ingestion = new Ingestion(directory, database, generations, keptWrites, steps);
-        waste = new SpaceAmplificationSurvey(database);
-        verifier = new FileVerifier(directory, database);
-        works = new NativeRefCount(generations::close);
-        preparation = new PublishPreparation(directory, this, database, generations, ingestion, works, publishing);
+        OpenEngine open = new OpenEngine(
+                database,
+                history,
+                new Ingestion(directory, database, generations, keptWrites, steps),
+                new LevelCompaction(directory, database, publishing),
+                new SpaceAmplificationSurvey(database),
+                new FileVerifier(directory, database));
+        parts = new NativeRefCount<>(open, unused -> generations.close(), directory + ": the engine is closed");
+        preparation = new PublishPreparation(directory, this, generations, parts, publishing);
         for (long id : generations.ids()) {
-            generations.require(id).liftStallLimitsIfCrowded(database.db());
+            generations.require(id).liftStallLimitsIfCrowded();
         }
     }
 
@@ -96,14 +97,7 @@ final class RocksEngine implements Engine {
 
     @Override
     public long durableDecree() {
-        pin();
-        try {
-            return database.readPersisted(Fact.DECREE);
-        } catch (RocksDBException e) {
-            throw failure(directory, "the durable decree cannot be read", e);
-        } finally {
-            works.unpin();
-        }
+        return call("the durable decree cannot be read", open -> open.database().readPersisted(Fact.DECREE));
     }
 
     @Override
@@ -119,8 +113,9 @@ final class RocksEngine implements Engine {
     @Override
     public void mark(long decree, long newEpoch) {
         requireNext(decree);
-        pin();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (Pin<OpenEngine> pin = parts.pin();
+                WriteBatch batch = new WriteBatch()) {
+            RocksDatabase database = pin.get().database();
             long last = Math.max(epoch, newEpoch);
             database.put(batch, Fact.DECREE, decree);
             database.put(batch, Fact.EPOCH, last);
@@ -130,52 +125,46 @@ final class RocksEngine implements Engine {
             steps.reached(Step.APPLIED);
         } catch (RocksDBException e) {
             throw failure(directory, "epoch " + newEpoch + " cannot be marked at decree " + decree, e);
-        } finally {
-            works.unpin();
         }
     }
 
     @Override
     public WriteHistory history() {
-        return history.state();
+        return historyState.get();
     }
 
     @Override
     public void markHistory(long decree, long timeMs, HistoryMark mark) {
         requireNext(decree);
-        pin();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (Pin<OpenEngine> pin = parts.pin();
+                WriteBatch batch = new WriteBatch()) {
+            RocksDatabase database = pin.get().database();
             database.put(batch, Fact.DECREE, decree);
-            history.writeMark(batch, history.state().after(mark, timeMs));
+            pin.get().history().writeMark(batch, history().after(mark, timeMs));
             appliedDecree = decree;
             steps.reached(Step.APPLIED);
         } catch (RocksDBException e) {
             throw failure(directory, "the write history cannot be changed at decree " + decree, e);
-        } finally {
-            works.unpin();
         }
     }
 
     @Override
     public EngineDigest historyDigest() {
-        pin();
-        WriteHistory state = history.state();
-        long fromMs = state.isRecording() ? state.sinceMs() : Long.MAX_VALUE;
-        try (HistoryCursor writes = new HistoryCursor(database, fromMs, 0, Long.MAX_VALUE)) {
-            return EngineDigest.of(state, writes);
-        } catch (RocksDBException e) {
-            throw failure(directory, "the write history cannot be read", e);
-        } finally {
-            works.unpin();
-        }
+        return call("the write history cannot be read", open -> {
+            WriteHistory state = history();
+            long fromMs = state.isRecording() ? state.sinceMs() : Long.MAX_VALUE;
+            try (HistoryCursor writes = new HistoryCursor(open.database(), fromMs, 0, Long.MAX_VALUE)) {
+                return EngineDigest.of(state, writes);
+            }
+        });
     }
 
-    private static void add(WriteBatch batch, Generation target, List<RowChange> rows) throws RocksDBException {
+    private static void add(WriteBatch batch, Family target, List<RowChange> rows) throws RocksDBException {
         for (RowChange row : rows) {
             if (row.value() == null) {
-                batch.delete(target.family(), row.key());
+                batch.delete(target.handle(), row.key());
             } else {
-                batch.put(target.family(), row.key(), row.value());
+                batch.put(target.handle(), row.key(), row.value());
             }
         }
     }
@@ -183,30 +172,30 @@ final class RocksEngine implements Engine {
     @Override
     public void apply(long decree, long timeMs, List<RowChange> rows) {
         requireNext(decree);
-        Generation target = generations.pinCurrent();
-        try (WriteBatch batch = new WriteBatch()) {
-            add(batch, target, rows);
+        try (Pin<OpenEngine> pin = parts.pin();
+                Pin<Family> target = generations.pinCurrent();
+                WriteBatch batch = new WriteBatch()) {
+            RocksDatabase database = pin.get().database();
+            add(batch, target.get(), rows);
             database.put(batch, Fact.DECREE, decree);
             long writes = writesSinceSwitch + rows.size();
-            boolean counts = countsWrites(target);
+            boolean counts = countsWrites(target.get().generation());
             if (counts) {
                 database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
             }
-            if (history.state().isRecording() && !rows.isEmpty()) {
-                history.writeRows(batch, decree, timeMs, rows);
+            if (history().isRecording() && !rows.isEmpty()) {
+                pin.get().history().writeRows(batch, decree, timeMs, rows);
             } else {
                 database.writeWithoutWaiting(batch);
             }
             if (counts) {
                 writesSinceSwitch = writes;
             }
-            ingestion.onWritten(rows);
+            pin.get().ingestion().onWritten(rows);
             appliedDecree = decree;
             steps.reached(Step.APPLIED);
         } catch (RocksDBException e) {
             throw failure(directory, "decree " + decree + " cannot be applied", e);
-        } finally {
-            target.pins().unpin();
         }
     }
 
@@ -217,65 +206,57 @@ final class RocksEngine implements Engine {
 
     @Override
     public int removeExpired(List<byte[]> keys, int expiryNow) {
-        Generation target = generations.pinCurrent();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (Pin<Family> pin = generations.pinCurrent();
+                WriteBatch batch = new WriteBatch()) {
+            Family target = pin.get();
+            RocksDatabase database = target.database();
             int removed = 0;
             long freedBytes = 0;
             for (byte[] key : keys) {
-                byte @Nullable [] value = database.db().get(target.family(), database.readOptions(), key);
+                byte @Nullable [] value = database.db().get(target.handle(), database.readOptions(), key);
                 if (value == null || !StoredValue.hasExpired(value, expiryNow)) {
                     continue;
                 }
                 if (!database.allowsBehind()) {
-                    batch.delete(target.family(), key);
+                    batch.delete(target.handle(), key);
                     removed++;
                     freedBytes += key.length + value.length;
                 } else if (value.length > StoredValue.HEADER_BYTES) {
                     // Keep the header: unlike a deleted row, an expired row may be overwritten by a behind load.
-                    batch.put(target.family(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
+                    batch.put(target.handle(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
                     removed++;
                     freedBytes += value.length - StoredValue.HEADER_BYTES;
                 }
             }
             if (removed > 0) {
                 database.writeWithoutWaiting(batch);
-                target.addExpiredBytes(freedBytes);
+                target.generation().addExpiredBytes(freedBytes);
             }
             return removed;
         } catch (RocksDBException e) {
             throw failure(directory, "expired rows cannot be removed", e);
-        } finally {
-            target.pins().unpin();
         }
     }
 
     @Override
     public long flush() {
-        pin();
-        try {
+        return call("the engine cannot be flushed", open -> {
             steps.reached(Step.BEFORE_FLUSH);
-            database.flush();
+            open.database().flush();
             steps.reached(Step.FLUSHED);
             generations.enableCompactions();
             settleStallLimits();
-            history.reclaim();
-            return database.readPersisted(Fact.DECREE);
-        } catch (RocksDBException e) {
-            throw failure(directory, "the engine cannot be flushed", e);
-        } finally {
-            works.unpin();
-        }
+            open.history().reclaim();
+            return open.database().readPersisted(Fact.DECREE);
+        });
     }
 
     @Override
     public void expectSortedRows() {
-        Generation target = generations.pinCurrent();
-        try {
-            target.holdStallLimits(database.db());
+        try (Pin<Family> target = generations.pinCurrent()) {
+            target.get().holdStallLimits();
         } catch (RocksDBException e) {
             throw failure(directory, "the write stall limits cannot be lifted", e);
-        } finally {
-            target.pins().unpin();
         }
     }
 
@@ -283,7 +264,7 @@ final class RocksEngine implements Engine {
     private void settleStallLimits() throws RocksDBException {
         if (publishing.tryLock()) {
             try {
-                generations.current().settleStallLimits(database.db());
+                generations.current().settleStallLimits();
             } finally {
                 publishing.unlock();
             }
@@ -308,8 +289,11 @@ final class RocksEngine implements Engine {
     @Override
     public void publish(long decree, long timeMs, Publish publish, List<Path> staged) {
         requireNext(decree);
-        pin();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (Pin<OpenEngine> pin = parts.pin();
+                WriteBatch batch = new WriteBatch()) {
+            RocksDatabase database = pin.get().database();
+            Ingestion ingestion = pin.get().ingestion();
+            HistoryStore history = pin.get().history();
             publishing.lock();
             try {
                 Generation next = generations.current();
@@ -327,7 +311,9 @@ final class RocksEngine implements Engine {
                     }
                     Ingestion.Result result = ingestion.ingestIfNeeded(publish, staged);
                     next = result.generation();
-                    add(batch, next, result.lastWrites());
+                    try (Pin<Family> target = next.pin()) {
+                        add(batch, target.get(), result.lastWrites());
+                    }
                     if (recorded.isRecording()) {
                         recorded = recorded.after(
                                 publish, timeMs, generations.current().id(), next.id());
@@ -349,7 +335,7 @@ final class RocksEngine implements Engine {
                 generations.setOrder(order);
                 history.onPublished(recorded);
                 if (next.id() != generations.current().id()) {
-                    switchTo(next);
+                    switchTo(pin.get(), next);
                 }
                 appliedDecree = decree;
                 if (publish.loadId() > publishedLoadId) {
@@ -362,24 +348,16 @@ final class RocksEngine implements Engine {
             }
         } catch (RocksDBException e) {
             throw failure(directory, "load " + publish.loadId() + " cannot be published at decree " + decree, e);
-        } finally {
-            works.unpin();
         }
     }
 
     @Override
     public Optional<String> findBehindConflict(List<Path> staged) {
-        Generation target = generations.pinCurrent();
-        try {
-            if (!database.allowsBehind()) {
-                return Optional.of(Ingestion.BEHIND_NOT_ALLOWED);
-            }
-            return FileKeyRange.findOverlap(ingestion.rangesOf(staged));
-        } catch (IOException | RocksDBException e) {
-            throw failure(directory, "the staged files cannot be read", e);
-        } finally {
-            target.pins().unpin();
-        }
+        return call(
+                "the staged files cannot be read",
+                open -> open.database().allowsBehind()
+                        ? FileKeyRange.findOverlap(open.ingestion().rangesOf(staged))
+                        : Optional.of(Ingestion.BEHIND_NOT_ALLOWED));
     }
 
     @Override
@@ -408,203 +386,148 @@ final class RocksEngine implements Engine {
 
     @Override
     public boolean dropGeneration(long id) {
-        pin();
-        publishing.lock();
-        try {
-            if (id == generations.current().id() || !generations.ids().contains(id)) {
-                return false;
+        return call("generation " + id + " cannot be dropped", open -> {
+            publishing.lock();
+            try {
+                if (id == generations.current().id() || !generations.ids().contains(id)) {
+                    return false;
+                }
+                if (open.database().readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId) {
+                    // A drop is durable immediately, so the durable metadata must not name this generation as current.
+                    open.database().flush();
+                }
+                generations.drop(generations.require(id));
+                return true;
+            } finally {
+                publishing.unlock();
             }
-            if (database.readPersisted(Fact.PUBLISHED_LOAD) != publishedLoadId) {
-                // A drop is durable immediately, so the durable metadata must not name this generation as current.
-                database.flush();
-            }
-            generations.drop(generations.require(id));
-            return true;
-        } catch (RocksDBException e) {
-            throw failure(directory, "generation " + id + " cannot be dropped", e);
-        } finally {
-            publishing.unlock();
-            works.unpin();
-        }
+        });
     }
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-        Generation read = generations.pinCurrent();
-        try {
-            return database.hideTombstone(database.db().get(read.family(), database.readOptions(), key));
+        try (Pin<Family> read = generations.pinCurrent()) {
+            return read.get().get(read.get().database().readOptions(), key);
         } catch (RocksDBException e) {
             throw failure(directory, "a row cannot be read", e);
-        } finally {
-            read.pins().unpin();
         }
     }
 
     @Override
     public byte @Nullable [] getFromMemory(byte[] key) {
-        Generation read = generations.pinCurrent();
-        try {
-            return fromMemory(database, read, database.readFromMemory(), key);
-        } finally {
-            read.pins().unpin();
-        }
-    }
-
-    static byte @Nullable [] fromMemory(RocksDatabase database, Generation read, ReadOptions options, byte[] key) {
-        try {
-            byte[] value = database.db().get(read.family(), options, key);
-            // RocksDB gives an empty value if a file is not open yet, as after an ingest.
-            return value == null || value.length > 0 ? database.hideTombstone(value) : NOT_IN_MEMORY;
-        } catch (RocksDBException e) {
-            // A block is uncached or corrupt. The fallback read from disk finds out which.
-            return NOT_IN_MEMORY;
+        try (Pin<Family> read = generations.pinCurrent()) {
+            return read.get().getFromMemory(read.get().database().readFromMemory(), key);
         }
     }
 
     @Override
     public long estimatedRows() {
-        Generation read = generations.pinCurrent();
-        try {
-            return database.db().getLongProperty(read.family(), "rocksdb.estimate-num-keys");
-        } catch (RocksDBException e) {
-            throw failure(directory, "the rows cannot be counted", e);
-        } finally {
-            read.pins().unpin();
-        }
+        return callOnCurrent(
+                "the rows cannot be counted",
+                (open, current) -> open.database().db().getLongProperty(current.handle(), "rocksdb.estimate-num-keys"));
     }
 
     @Override
     public EngineSize size() {
-        Generation read = generations.pinCurrent();
-        try {
-            return database.size();
-        } catch (RocksDBException e) {
-            throw failure(directory, "the engine's size cannot be read", e);
-        } finally {
-            read.pins().unpin();
-        }
+        return call("the engine's size cannot be read", open -> open.database().size());
     }
 
     @Override
     public EngineSnapshot snapshot() {
-        return new RocksSnapshot(directory, database, generations.pinCurrent());
+        return new RocksSnapshot(directory, generations.pinCurrent());
     }
 
     @Override
     public long checkpoint(Path target) {
-        pin();
-        publishing.lock();
-        try (Checkpoint checkpoint = Checkpoint.create(database.db())) {
-            // RocksDB reports a missing file like a full disk, and the learner would retry forever.
-            verifier.verifyMetadata();
-            ingestion.dropHidden(); // a learner would copy it only to drop it
-            database.flush();
-            steps.reached(Step.CHECKPOINT_FLUSHED);
-            checkpoint.createCheckpoint(target.toString());
-            steps.reached(Step.CHECKPOINT_WRITTEN);
-        } catch (RocksDBException e) {
-            throw failure(directory, "a RocksDB checkpoint cannot be created in " + target, e);
-        } finally {
-            publishing.unlock();
-            works.unpin();
-        }
-        return decreeOf(target);
+        return call("a RocksDB checkpoint cannot be created in " + target, open -> {
+            publishing.lock();
+            try (Checkpoint checkpoint = Checkpoint.create(open.database().db())) {
+                // RocksDB reports a missing file like a full disk, and the learner would retry forever.
+                open.verifier().verifyMetadata();
+                open.ingestion().dropHidden(); // a learner would copy it only to drop it
+                open.database().flush();
+                steps.reached(Step.CHECKPOINT_FLUSHED);
+                checkpoint.createCheckpoint(target.toString());
+                steps.reached(Step.CHECKPOINT_WRITTEN);
+            } finally {
+                publishing.unlock();
+            }
+            return decreeOf(target);
+        });
     }
 
     @Override
     public List<StoredFile> storedFiles() {
-        pin();
-        try {
-            return verifier.list(generations.ids());
-        } finally {
-            works.unpin();
-        }
+        return call(
+                "the engine's files cannot be listed", open -> open.verifier().list(generations.ids()));
     }
 
     @Override
     public void verify(Path file) {
-        pin();
-        try {
-            verifier.verify(file);
-        } finally {
-            works.unpin();
+        try (Pin<OpenEngine> pin = parts.pin()) {
+            pin.get().verifier().verify(file);
         }
     }
 
     @Override
     public Optional<EngineException> findBackgroundDamage() {
-        if (!works.pin()) {
-            return Optional.empty();
-        }
-        try {
-            database.throwBackgroundError();
+        try (Pin<OpenEngine> pin = parts.tryPin()) {
+            if (pin != null) {
+                pin.get().database().throwBackgroundError();
+            }
             return Optional.empty();
         } catch (RocksDBException e) {
             // The next write or flush deals with errors of other kinds.
             return Optional.of(failure(directory, "a background flush or compaction failed", e))
                     .filter(failure -> failure.kind() == EngineException.Kind.DAMAGE);
-        } finally {
-            works.unpin();
         }
     }
 
     @Override
     public void compact(int targetLevel, boolean rewritesLast) {
-        pin();
-        try {
-            Generation target = generations.pinCurrent();
+        try (Pin<OpenEngine> pin = parts.pin();
+                Pin<Family> current = generations.pinCurrent()) {
+            Family family = current.get();
+            Generation target = family.generation();
+            long expiredBytes = target.expiredBytes();
+            flush();
+            // While one level is rewritten, level 0 may fill with what clients write meanwhile.
+            family.holdStallLimits();
             try {
-                long expiredBytes = target.expiredBytes();
-                flush();
-                // While one level is rewritten, level 0 may fill with what clients write meanwhile.
-                target.holdStallLimits(database.db());
-                try {
-                    compaction.compact(target, () -> target == generations.current(), targetLevel, rewritesLast);
-                } finally {
-                    target.releaseStallLimits();
-                }
-                if (target != generations.current()) {
-                    throw LevelCompaction.notCurrent(directory, target);
-                }
-                target.addExpiredBytes(-expiredBytes);
+                pin.get()
+                        .compaction()
+                        .compact(family, () -> target == generations.current(), targetLevel, rewritesLast);
             } finally {
-                target.pins().unpin();
+                family.releaseStallLimits();
             }
+            if (target != generations.current()) {
+                throw LevelCompaction.notCurrent(directory, target);
+            }
+            target.addExpiredBytes(-expiredBytes);
         } catch (RocksDBException e) {
             throw failure(directory, "the engine cannot be compacted", e);
-        } finally {
-            works.unpin();
         }
     }
 
     @Override
     public Optional<String> findWaste() {
-        Generation target = generations.pinCurrent();
-        try {
-            return waste.findWaste(target);
-        } catch (RocksDBException e) {
-            throw failure(directory, "the engine's files cannot be examined", e);
-        } finally {
-            target.pins().unpin();
-        }
+        return callOnCurrent(
+                "the engine's files cannot be examined",
+                (open, current) -> open.waste().findWaste(current));
     }
 
     @Override
     public long compactionBytes(boolean rewritesLast) {
-        Generation target = generations.pinCurrent();
-        try {
-            return compaction.bytes(target, rewritesLast);
-        } catch (RocksDBException e) {
-            throw failure(directory, "the size of the engine's files cannot be read", e);
-        } finally {
-            target.pins().unpin();
-        }
+        return callOnCurrent(
+                "the size of the engine's files cannot be read",
+                (open, current) -> open.compaction().bytes(current, rewritesLast));
     }
 
     @Override
     public void recordCompaction(CompactionMark mark) {
-        pin();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (Pin<OpenEngine> pin = parts.pin();
+                WriteBatch batch = new WriteBatch()) {
+            RocksDatabase database = pin.get().database();
             database.put(batch, Fact.COMPACTED_FOR, mark.trigger());
             database.put(batch, Fact.COMPACTED_AT, mark.finishedAtSeconds());
             database.write(batch);
@@ -612,8 +535,6 @@ final class RocksEngine implements Engine {
             lastCompaction = mark;
         } catch (RocksDBException e) {
             throw failure(directory, "the completed compaction cannot be recorded", e);
-        } finally {
-            works.unpin();
         }
     }
 
@@ -625,8 +546,12 @@ final class RocksEngine implements Engine {
     @Override
     public void close() {
         generations.stop();
-        compaction.close();
-        works.close();
+        try (Pin<OpenEngine> pin = parts.tryPin()) {
+            parts.close();
+            if (pin != null) {
+                pin.get().compaction().close();
+            }
+        }
     }
 
     @Override
@@ -643,17 +568,37 @@ final class RocksEngine implements Engine {
         }
     }
 
-    private void switchTo(Generation next) {
+    private void switchTo(OpenEngine open, Generation next) {
         writesSinceSwitch = 0;
         generations.switchTo(next);
-        ingestion.onSwitched();
-        compaction.cancel(); // it works on a generation that is no longer current
+        open.ingestion().onSwitched();
+        open.compaction().cancel(); // it works on a generation that is no longer current
     }
 
-    private void pin() {
-        if (!works.pin()) {
-            throw new EngineException(directory + ": the engine is closed");
+    private interface Work<R> {
+        R run(OpenEngine open) throws RocksDBException, IOException;
+    }
+
+    private interface WorkOnCurrent<R> {
+        R run(OpenEngine open, Family current) throws RocksDBException;
+    }
+
+    /** Runs the work under a pin. {@code what} describes its failure. */
+    private <R> R call(String what, Work<R> work) {
+        try (Pin<OpenEngine> pin = parts.pin()) {
+            return work.run(pin.get());
+        } catch (RocksDBException | IOException e) {
+            throw failure(directory, what, e);
         }
+    }
+
+    /** Also pins the current generation. */
+    private <R> R callOnCurrent(String what, WorkOnCurrent<R> work) {
+        return call(what, open -> {
+            try (Pin<Family> current = generations.pinCurrent()) {
+                return work.run(open, current.get());
+            }
+        });
     }
 
     private void requireNext(long decree) {

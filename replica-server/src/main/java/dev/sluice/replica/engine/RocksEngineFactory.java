@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.common.fault.FaultPoints;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -33,11 +34,23 @@ public final class RocksEngineFactory implements EngineFactory {
     }
 
     private final StepListener steps;
-    private final Cache blockCache;
-    private final WriteBufferManager writeBuffers;
-    private final @Nullable RateLimiter rateLimiter;
+    private final NativeRefCount<Shared> shared;
     private final EngineOptions options;
     private final int openFilesMax;
+
+    /** Pinned by the settings of every open database. */
+    private record Shared(
+            Cache blockCache,
+            WriteBufferManager writeBuffers,
+            @Nullable RateLimiter rateLimiter) {
+        void free() {
+            if (rateLimiter != null) {
+                rateLimiter.close();
+            }
+            writeBuffers.close();
+            blockCache.close();
+        }
+    }
 
     public RocksEngineFactory(EngineOptions options) {
         this(options, StepListener.NONE, OPEN_FILES_UNLIMITED);
@@ -76,12 +89,14 @@ public final class RocksEngineFactory implements EngineFactory {
         this.openFilesMax = openFilesMax;
         this.steps = steps;
         // Lookups in this cache do not contend for a lock, as they do in an LRU cache.
-        blockCache =
+        Cache blockCache =
                 new HyperClockCache(options.blockCacheBytes(), ENTRY_CHARGE_UNKNOWN, SHARD_BITS_BY_CAPACITY, false);
-        writeBuffers = new WriteBufferManager(options.writeBufferBytesTotal(), blockCache);
-        rateLimiter = options.backgroundBytesPerSecondMax() == 0
+        WriteBufferManager writeBuffers = new WriteBufferManager(options.writeBufferBytesTotal(), blockCache);
+        RateLimiter rateLimiter = options.backgroundBytesPerSecondMax() == 0
                 ? null
                 : new RateLimiter(options.backgroundBytesPerSecondMax());
+        shared = new NativeRefCount<>(
+                new Shared(blockCache, writeBuffers, rateLimiter), Shared::free, "the engine factory is closed");
         Env.getDefault().incBackgroundThreadsIfNeeded(options.backgroundThreads(), Priority.LOW);
         Env.getDefault().incBackgroundThreadsIfNeeded(FLUSH_THREADS, Priority.HIGH);
     }
@@ -92,22 +107,24 @@ public final class RocksEngineFactory implements EngineFactory {
     }
 
     private RocksSettings settings(boolean allowsBehind) {
-        RocksSettings settings = new RocksSettings(options, allowsBehind, blockCache, writeBuffers, rateLimiter);
+        Pin<Shared> pin = shared.pin();
+        Shared used = pin.get();
+        RocksSettings settings =
+                new RocksSettings(options, allowsBehind, used.blockCache(), used.writeBuffers(), used.rateLimiter());
+        settings.onClose(pin::close);
         settings.database().setMaxOpenFiles(openFilesMax);
         return settings;
     }
 
     @Override
     public long blockCacheBytesUsed() {
-        return blockCache.getUsage();
+        try (Pin<Shared> pin = shared.tryPin()) {
+            return pin == null ? 0 : pin.get().blockCache().getUsage();
+        }
     }
 
     @Override
     public void close() {
-        if (rateLimiter != null) {
-            rateLimiter.close();
-        }
-        writeBuffers.close();
-        blockCache.close();
+        shared.close();
     }
 }

@@ -52,6 +52,7 @@ final class RocksSettings implements AutoCloseable {
     private final ColumnFamilyOptions history;
     private final Options files;
     private final Options filesWithoutIdentity;
+    private Runnable onClose = () -> {};
 
     RocksSettings(
             EngineOptions options,
@@ -177,11 +178,17 @@ final class RocksSettings implements AutoCloseable {
         return internal;
     }
 
+    /** Sets what runs after the options are closed. */
+    void onClose(Runnable action) {
+        onClose = action;
+    }
+
     @Override
     public void close() {
         for (int i = owned.size() - 1; i >= 0; i--) {
             owned.get(i).close();
         }
+        onClose.run();
     }
 
     private <T extends AbstractNativeReference> T own(T reference) {

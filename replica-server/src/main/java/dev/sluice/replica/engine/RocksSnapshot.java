@@ -1,6 +1,8 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import java.nio.file.Path;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
@@ -15,150 +17,152 @@ final class RocksSnapshot implements EngineSnapshot {
     private static final long READ_AHEAD_BYTES = 1024 * 1024;
 
     private final Path directory;
-    private final RocksDatabase database;
-    private final Generation generation;
-    private final Snapshot snapshot;
-    private final ReadOptions options;
-    private final ReadOptions fromMemory;
-    private final ReadOptions all;
-    private final NativeRefCount pins = new NativeRefCount(this::free);
+    private final NativeRefCount<View> view;
 
-    /** Takes over the caller's pin on {@code generation}. */
-    RocksSnapshot(Path directory, RocksDatabase database, Generation generation) {
+    /** The native side of the snapshot. */
+    private static final class View {
+        private final Pin<Family> generation;
+        private final Family family;
+        private final Snapshot snapshot;
+        private final ReadOptions options;
+        private final ReadOptions fromMemory;
+        private final ReadOptions all;
+
+        View(Pin<Family> generation) {
+            this.generation = generation;
+            family = generation.get();
+            snapshot = family.database().db().getSnapshot();
+            options = new ReadOptions().setSnapshot(snapshot);
+            fromMemory = new ReadOptions().setSnapshot(snapshot).setReadTier(ReadTier.BLOCK_CACHE_TIER);
+            all = new ReadOptions().setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD_BYTES);
+        }
+
+        void free() {
+            options.close();
+            fromMemory.close();
+            all.close();
+            family.database().db().releaseSnapshot(snapshot);
+            snapshot.close();
+            generation.close();
+        }
+    }
+
+    /** Takes over the pin. */
+    RocksSnapshot(Path directory, Pin<Family> generation) {
         this.directory = directory;
-        this.database = database;
-        this.generation = generation;
-        snapshot = database.db().getSnapshot();
-        options = new ReadOptions().setSnapshot(snapshot);
-        fromMemory = new ReadOptions().setSnapshot(snapshot).setReadTier(ReadTier.BLOCK_CACHE_TIER);
-        all = new ReadOptions().setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD_BYTES);
+        view = new NativeRefCount<>(new View(generation), View::free, directory + ": the snapshot is closed");
     }
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-        pin();
-        try {
-            return database.hideTombstone(database.db().get(generation.family(), options, key));
+        try (Pin<View> pin = view.pin()) {
+            return pin.get().family.get(pin.get().options, key);
         } catch (RocksDBException e) {
             throw RocksEngine.failure(directory, "a row cannot be read", e);
-        } finally {
-            pins.unpin();
         }
     }
 
     @Override
     public byte @Nullable [] getFromMemory(byte[] key) {
-        pin();
-        try {
-            return RocksEngine.fromMemory(database, generation, fromMemory, key);
-        } finally {
-            pins.unpin();
+        try (Pin<View> pin = view.pin()) {
+            return pin.get().family.getFromMemory(pin.get().fromMemory, key);
         }
     }
 
     @Override
     public Cursor cursor() {
-        pin();
-        return new RocksCursor(database.db().newIterator(generation.family(), options));
+        Pin<View> pin = view.pin();
+        return new RocksCursor(pin, pin.get().options);
     }
 
     @Override
     public Cursor cursorOfAll() {
-        pin();
-        return new RocksCursor(database.db().newIterator(generation.family(), all));
+        Pin<View> pin = view.pin();
+        return new RocksCursor(pin, pin.get().all);
     }
 
     @Override
     public ForwardCursor cursorWithTombstones() {
-        if (!database.allowsBehind()) {
-            return cursorOfAll();
-        }
-        pin();
-        return new TombstoneCursor(directory, database.db(), generation.family(), all, pins::unpin);
+        Pin<View> pin = view.pin();
+        Family family = pin.get().family;
+        return family.database().allowsBehind()
+                ? new TombstoneCursor(directory, family.database().db(), family.handle(), pin.get().all, pin::close)
+                : new RocksCursor(pin, pin.get().all);
     }
 
     @Override
     public void close() {
-        pins.close();
+        view.close();
     }
 
-    private void pin() {
-        if (!pins.pin()) {
-            throw new EngineException(directory + ": the snapshot is closed");
-        }
-    }
-
-    private void free() {
-        options.close();
-        fromMemory.close();
-        all.close();
-        database.db().releaseSnapshot(snapshot);
-        snapshot.close();
-        generation.pins().unpin();
-    }
-
+    /** Synchronized, so that a close by another thread cannot free the iterator while it is in use. */
     private final class RocksCursor implements Cursor {
+        private final Pin<View> pin;
         private final RocksIterator iterator;
         /** Null if the engine keeps no tombstones. */
-        private final byte @Nullable [] header = database.allowsBehind() ? new byte[Tombstone.BYTES] : null;
+        private final byte @Nullable [] header;
 
         private boolean closed;
 
-        RocksCursor(RocksIterator iterator) {
-            this.iterator = iterator;
+        /** Takes over the pin. */
+        RocksCursor(Pin<View> pin, ReadOptions options) {
+            this.pin = pin;
+            Family family = pin.get().family;
+            header = family.database().allowsBehind() ? new byte[Tombstone.BYTES] : null;
+            iterator = family.database().db().newIterator(family.handle(), options);
         }
 
         @Override
-        public void seek(byte[] key) {
+        public synchronized void seek(byte[] key) {
             requireOpen();
             iterator.seek(key);
             skipTombstones(true);
         }
 
         @Override
-        public void seekForPrevious(byte[] key) {
+        public synchronized void seekForPrevious(byte[] key) {
             requireOpen();
             iterator.seekForPrev(key);
             skipTombstones(false);
         }
 
         @Override
-        public boolean isValid() {
+        public synchronized boolean isValid() {
             return !closed && iterator.isValid();
         }
 
         @Override
-        public void next() {
+        public synchronized void next() {
             requireRow();
             iterator.next();
             skipTombstones(true);
         }
 
         @Override
-        public void previous() {
+        public synchronized void previous() {
             requireRow();
             iterator.prev();
             skipTombstones(false);
         }
 
         @Override
-        public byte[] key() {
+        public synchronized byte[] key() {
             requireRow();
             return iterator.key();
         }
 
         @Override
-        public byte[] value() {
+        public synchronized byte[] value() {
             requireRow();
             return iterator.value();
         }
 
         @Override
-        public void close() {
+        public synchronized void close() {
             if (!closed) {
                 closed = true;
                 iterator.close();
-                pins.unpin();
+                pin.close();
             }
         }
 

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.engine.Generation.Family;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,10 +28,10 @@ final class SpaceAmplificationSurvey {
         this.database = database;
     }
 
-    /** See {@link Engine#findWaste}; the caller has pinned the generation. */
-    synchronized Optional<String> findWaste(Generation generation) throws RocksDBException {
+    /** See {@link Engine#findWaste}. */
+    synchronized Optional<String> findWaste(Family family) throws RocksDBException {
         long oldestSnapshot = database.oldestSnapshotSequence();
-        List<LiveFileMetaData> files = database.filesOf(generation.family());
+        List<LiveFileMetaData> files = family.files();
         if (files.stream().anyMatch(LiveFileMetaData::beingCompacted)) {
             return Optional.empty();
         }
@@ -50,7 +51,7 @@ final class SpaceAmplificationSurvey {
             tables.add(new SpaceAmplificationPolicy.Table(
                     file.level(), file.size(), file.numEntries(), obsolete == null ? 0 : obsolete, isSettled));
         }
-        return SpaceAmplificationPolicy.find(tables, generation.expiredBytes());
+        return SpaceAmplificationPolicy.find(tables, family.generation().expiredBytes());
     }
 
     /**

@@ -16,7 +16,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Status;
 
 /**
- * Walks the rows of a snapshot together with its deleted keys. Must be opened, used and closed by one thread.
+ * Walks the rows of a snapshot together with its deleted keys. Must be opened, used and closed by one thread. Its methods are
+ * synchronized, so that a close by another thread cannot free an iterator that is in use.
  *
  * <p>RocksJava has no iterator that returns tombstones. The iterator over the rows counts how many it skips before each row. A
  * second iterator then finds their keys: it may skip only two entries, and its key is then the one at which it stopped. RocksDB
@@ -63,7 +64,7 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
     }
 
     @Override
-    public void seek(byte[] key) {
+    public synchronized void seek(byte[] key) {
         if (closed) {
             throw new EngineException(directory + ": the cursor is closed");
         }
@@ -72,12 +73,12 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
     }
 
     @Override
-    public boolean isValid() {
+    public synchronized boolean isValid() {
         return !closed && (!found.isEmpty() || rows.isValid());
     }
 
     @Override
-    public void next() {
+    public synchronized void next() {
         requireValid();
         if (found.poll() == null) {
             moveRows(successor(rows.key()), rows::next);
@@ -87,13 +88,13 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
     }
 
     @Override
-    public byte[] key() {
+    public synchronized byte[] key() {
         requireValid();
         return found.isEmpty() ? rows.key() : found.element().clone();
     }
 
     @Override
-    public byte[] value() {
+    public synchronized byte[] value() {
         requireValid();
         return found.isEmpty() ? rows.value() : Tombstone.value();
     }
@@ -189,7 +190,7 @@ final class TombstoneCursor implements EngineSnapshot.ForwardCursor {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         if (!closed) {
             closed = true;
             probe.close();

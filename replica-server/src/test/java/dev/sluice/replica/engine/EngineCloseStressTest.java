@@ -1,0 +1,329 @@
+package dev.sluice.replica.engine;
+
+import static dev.sluice.replica.engine.EngineContract.bytes;
+import static dev.sluice.replica.engine.EngineContract.put;
+import static dev.sluice.replica.engine.EngineContract.remove;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineSnapshot.Cursor;
+import dev.sluice.replica.engine.EngineSnapshot.ForwardCursor;
+import dev.sluice.replica.mutation.Change.HistoryMark;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Races every method of the engine against closes and generation drops. A native handle that is used after free crashes the JVM. */
+@Timeout(120)
+class EngineCloseStressTest {
+    private static final byte[] KEY = bytes("b");
+    private static final long WAIT_MS = 30_000;
+    private static final int SNAPSHOT_ROUNDS = 20;
+    /** The only ways in which a call may lose a race. */
+    private static final Pattern LOST_RACE = Pattern.compile("the (engine|engine factory|snapshot|cursor) is closed"
+            + "|is no longer current|a compaction is already running|Manual compaction paused|not positioned on a row");
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Set<Method> called = ConcurrentHashMap.newKeySet();
+    private final AtomicLong names = new AtomicLong();
+    /** Stands for the single owner that applies mutations. */
+    private final Lock owner = new ReentrantLock(true);
+
+    @TempDir
+    Path parent;
+
+    private List<Path> staged = List.of();
+
+    @BeforeEach
+    void stage() {
+        staged = List.of(Ssts.write(newPath(), List.of(put("a", "loaded"), put("b", "loaded"), put("c", "loaded"))));
+    }
+
+    @AfterEach
+    void stopThreads() {
+        threads.shutdownNow();
+    }
+
+    /** Each entry gets its own engine. Add new methods of {@link Engine} here. */
+    private List<Consumer<Engine>> engineCalls() {
+        return List.of(
+                engine -> {
+                    engine.appliedDecree();
+                    engine.epoch();
+                    engine.history();
+                    engine.generations();
+                    engine.servingOrder();
+                    engine.lastCompaction();
+                    engine.durableDecree();
+                },
+                Engine::size,
+                Engine::estimatedRows,
+                Engine::expectSortedRows,
+                Engine::historyDigest,
+                Engine::flush,
+                Engine::findWaste,
+                Engine::findBackgroundDamage,
+                Engine::discardPrepared,
+                engine -> engine.get(KEY),
+                engine -> engine.getFromMemory(KEY),
+                engine -> engine.compactionBytes(true),
+                engine -> engine.compact(Engine.ANY_LEVEL, true),
+                engine -> engine.recordCompaction(new CompactionMark(1, 1)),
+                engine -> engine.checkpoint(newPath()),
+                engine -> engine.storedFiles().forEach(file -> engine.verify(file.path())),
+                engine -> engine.findBehindConflict(staged),
+                engine -> engine.generations().forEach(each -> engine.isEmptyGeneration(each.id())),
+                engine -> engine.generations().forEach(each -> engine.dropGeneration(each.id())),
+                engine -> engine.stagePublish(nextLoad(engine, LoadMode.REPLACE), staged, bytes -> {}),
+                engine -> engine.preparePublish(nextLoad(engine, LoadMode.BEHIND), staged),
+                engine -> {
+                    try (EngineSnapshot snapshot = engine.snapshot()) {
+                        assertThat(EngineDigest.of(snapshot, 0).rows()).isEqualTo(3);
+                    }
+                },
+                asOwner(engine -> engine.apply(engine.appliedDecree() + 1, List.of(put("b", "written")))),
+                asOwner(engine -> engine.apply(engine.appliedDecree() + 1, 2_000, List.of(remove("a")))),
+                asOwner(engine -> engine.mark(engine.appliedDecree() + 1, 1)),
+                asOwner(EngineCloseStressTest::recordHistory),
+                asOwner(engine -> engine.removeExpired(List.of(KEY), Integer.MAX_VALUE)),
+                asOwner(engine ->
+                        engine.publish(engine.appliedDecree() + 1, nextLoad(engine, LoadMode.BEHIND), staged)));
+    }
+
+    @Test
+    void everyEngineMethodSurvivesGenerationDropsAndAClose() throws Exception {
+        for (Consumer<Engine> call : engineCalls()) {
+            RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+            Engine engine = recording(Engine.class, factory.open(newPath(), true));
+            recordHistory(engine);
+            replace(engine);
+            race(() -> call.accept(engine), () -> {
+                long replaced = engine.publishedLoadId();
+                asOwner(this::replace).accept(engine);
+                engine.dropGeneration(0);
+                engine.dropGeneration(replaced);
+                // Leaves two generations, so that closing frees one before the other.
+                asOwner(this::replace).accept(engine);
+                engine.close();
+                factory.close();
+            });
+            assertThat(engine.awaitClosed(WAIT_MS)).as("all pins are released").isTrue();
+        }
+        assertAllCalled(Engine.class);
+    }
+
+    @Test
+    void everySnapshotAndCursorMethodSurvivesACloseByAnotherThread() throws Exception {
+        try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT)) {
+            Engine engine = factory.open(newPath(), true);
+            replace(engine);
+            engine.apply(engine.appliedDecree() + 1, List.of(remove("a")));
+            List<Consumer<EngineSnapshot>> calls = List.of(
+                    snapshot -> snapshot.get(KEY),
+                    snapshot -> snapshot.getFromMemory(KEY),
+                    snapshot -> snapshot.cursor().close(),
+                    snapshot -> snapshot.cursorOfAll().close(),
+                    snapshot -> snapshot.cursorWithTombstones().close());
+            for (int round = 0; round < SNAPSHOT_ROUNDS; round++) {
+                for (Consumer<EngineSnapshot> call : calls) {
+                    EngineSnapshot snapshot = recording(EngineSnapshot.class, engine.snapshot());
+                    race(() -> call.accept(snapshot), snapshot::close);
+                }
+                raceCursor(engine, snapshot -> recording(Cursor.class, snapshot.cursor()), cursor -> {
+                    walk(cursor);
+                    cursor.seekForPrevious(KEY);
+                    cursor.previous();
+                });
+                raceCursor(engine, EngineSnapshot::cursorWithTombstones, EngineCloseStressTest::walk);
+            }
+            engine.close();
+            assertThat(engine.awaitClosed(WAIT_MS)).as("all pins are released").isTrue();
+        }
+        assertAllCalled(EngineSnapshot.class);
+        assertAllCalled(Cursor.class);
+    }
+
+    @Test
+    void aClosedFactoryOpensNoEngineButKeepsItsResourcesForTheOpenOnes() {
+        RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+        try (Engine engine = factory.open(newPath())) {
+            factory.close();
+            replace(engine);
+            assertThat(engine.get(KEY)).isEqualTo(bytes("loaded"));
+            assertThat(factory.blockCacheBytesUsed()).isZero();
+            assertThatThrownBy(() -> factory.open(newPath())).hasMessage("the engine factory is closed");
+        }
+    }
+
+    @Test
+    void aCursorWithTombstonesRefusesAThreadThatDidNotOpenIt() throws Exception {
+        try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+                Engine engine = factory.open(newPath(), true);
+                EngineSnapshot snapshot = engine.snapshot();
+                ForwardCursor cursor =
+                        threads.submit(snapshot::cursorWithTombstones).get()) {
+            assertThatThrownBy(() -> cursor.seek(KEY)).hasMessageContaining("can be read only by thread");
+        }
+    }
+
+    @Test
+    void aDroppedGenerationIsFreedAfterItsLastReaderWhileAnotherGenerationIsRead() {
+        try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+                Engine engine = factory.open(newPath())) {
+            replace(engine);
+            long dropped = engine.publishedLoadId();
+            Path file = engine.storedFiles().get(0).path();
+            EngineSnapshot lastReader = engine.snapshot();
+            replace(engine);
+            try (EngineSnapshot other = engine.snapshot()) {
+                assertThat(engine.dropGeneration(dropped)).isTrue();
+                assertThat(lastReader.get(KEY)).isEqualTo(bytes("loaded"));
+                assertThat(file).exists();
+                lastReader.close();
+                await().atMost(Duration.ofMillis(WAIT_MS)).until(() -> Files.notExists(file));
+                assertThat(other.get(KEY)).isEqualTo(bytes("loaded"));
+            }
+        }
+    }
+
+    /** Runs {@code closing} while two threads repeat the call. Each thread makes one more call afterwards. */
+    private void race(Runnable call, Runnable closing) throws Exception {
+        CountDownLatch started = new CountDownLatch(2);
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        List<Future<?>> callers = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            callers.add(threads.submit(() -> {
+                started.countDown();
+                while (!closed.isDone()) {
+                    attempt(call);
+                }
+                attempt(call);
+            }));
+        }
+        try {
+            started.await();
+            closing.run();
+        } finally {
+            closed.complete(true);
+        }
+        for (Future<?> caller : callers) {
+            caller.get(WAIT_MS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** One thread opens and uses a cursor, which alone keeps its snapshot open, and another thread closes it. */
+    private <C extends ForwardCursor> void raceCursor(Engine engine, Function<EngineSnapshot, C> open, Consumer<C> use)
+            throws Exception {
+        CompletableFuture<C> opened = new CompletableFuture<>();
+        Future<?> user = threads.submit(() -> {
+            C cursor;
+            try (EngineSnapshot snapshot = engine.snapshot()) {
+                cursor = open.apply(snapshot);
+            }
+            opened.complete(cursor);
+            while (attempt(() -> use.accept(cursor))) {
+                Thread.onSpinWait();
+            }
+            assertThat(cursor.isValid()).isFalse();
+        });
+        opened.get(WAIT_MS, TimeUnit.MILLISECONDS).close();
+        user.get(WAIT_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** False if the call has lost a race. */
+    private static boolean attempt(Runnable call) {
+        try {
+            call.run();
+            return true;
+        } catch (EngineException | NoSuchElementException e) {
+            boolean isStall = e instanceof EngineException failure && failure.kind() == EngineException.Kind.BUSY;
+            if (!isStall && !LOST_RACE.matcher(String.valueOf(e.getMessage())).find()) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static void walk(ForwardCursor cursor) {
+        for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
+            assertThat(cursor.key()).hasSize(1);
+            assertThat(cursor.value()).isNotEmpty();
+        }
+    }
+
+    private Consumer<Engine> asOwner(Consumer<Engine> mutation) {
+        return engine -> {
+            owner.lock();
+            try {
+                mutation.accept(engine);
+            } finally {
+                owner.unlock();
+            }
+        };
+    }
+
+    private void replace(Engine engine) {
+        engine.publish(engine.appliedDecree() + 1, 1_000, nextLoad(engine, LoadMode.REPLACE), staged);
+    }
+
+    private static void recordHistory(Engine engine) {
+        engine.markHistory(engine.appliedDecree() + 1, 1_000, new HistoryMark(true, 0, 0, 0));
+    }
+
+    private static Publish nextLoad(Engine engine, LoadMode mode) {
+        return new Publish(engine.publishedLoadId() + 1, mode, 1, "digest");
+    }
+
+    private Path newPath() {
+        return parent.resolve("path-" + names.incrementAndGet());
+    }
+
+    private <T> T recording(Class<T> type, T target) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
+            called.add(method);
+            try {
+                return method.invoke(target, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        }));
+    }
+
+    private void assertAllCalled(Class<?> type) {
+        assertThat(Arrays.stream(type.getMethods())
+                        .filter(method -> !Modifier.isStatic(method.getModifiers()) && !called.contains(method)))
+                .as("methods of %s that this test must also call", type.getSimpleName())
+                .isEmpty();
+    }
+}
