@@ -22,19 +22,20 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
  * Leaves the data of a cluster behind, with what its apps have to hold in {@code expected.tsv}: app, hash key, sort key, value.
- * {@code checkpoints.tsv} lists the rows of app checkpoints in the same way. {@code make} runs this source with the classes of any
- * commit, so it calls only what every release has, and reaches later features through the shell.
+ * {@code checkpoints.tsv} lists the rows of app checkpoints and kept epochs in the same way. {@code make} runs this source with the
+ * classes of any commit, so it calls only what every release has, and reaches later features through commands.
  */
 public final class StoredData {
     /** No other cluster listens there, and the data names these addresses. */
@@ -44,9 +45,14 @@ public final class StoredData {
             List.of(new HostPort(HOST, 34601), new HostPort(HOST, 34602), new HostPort(HOST, 34603));
     private static final List<HostPort> REPLICAS =
             List.of(new HostPort(HOST, 34801), new HostPort(HOST, 34802), new HostPort(HOST, 34803));
+    /** A fourth replica server, which joins only to be drained. */
+    private static final HostPort DRAINING = new HostPort(HOST, 34804);
+
     private static final int PARTITIONS = 2;
     private static final int PATIENCE_MS = 120_000;
     private static final int DECADES_SECONDS = 1_500_000_000;
+    /** The maximum that app envs allow. After that time, the data must be made again. */
+    private static final String YEAR_SECONDS = "31536000";
 
     private final Path directory;
     private final List<HostPort> metaServers;
@@ -67,7 +73,12 @@ public final class StoredData {
         boolean isKilled = arguments[1].equals("killed");
         int format = Integer.parseInt(arguments[2]);
         List<HostPort> metaServers = format >= 6 ? META : META.subList(0, 1);
-        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, REPLICAS, Map.of())
+        List<HostPort> replicaServers = new ArrayList<>(REPLICAS);
+        if (format >= 7) {
+            replicaServers.add(DRAINING);
+        }
+        Map<String, String> racks = format >= 7 ? Map.of("replication.rack", "r1,r2,r3,r4") : Map.of();
+        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, replicaServers, racks)
                 .with(Map.of(
                         "block_service.local_service.args", directory.resolve("sets").toString(),
                         "replication.allow_fault_points", "true"));
@@ -75,6 +86,9 @@ public final class StoredData {
                 ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000);
         try (OneboxProcesses processes = OneboxProcesses.start(layout, List.of("-XX:TieredStopAtLevel=1"));
                 SluiceClient client = SluiceClient.connect(metaServers, patient)) {
+            if (format >= 7) {
+                processes.killReplicaServer(REPLICAS.size());
+            }
             Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
             StoredData data = new StoredData(directory, metaServers, processes, client);
             if (format >= 2) {
@@ -99,6 +113,16 @@ public final class StoredData {
                 data.pauseCheckpoint();
                 data.markEpochs();
             }
+            if (format >= 7) {
+                data.keepEpoch();
+                data.recordWrites();
+                data.hold();
+                data.loadChangesOnly();
+                data.checkpointTombstones();
+                data.spoilCheckpoints();
+                data.shell("set_checkpoint_schedule scheduled --full-every 7d");
+                data.drain();
+            }
             if (format >= 3) {
                 data.writeImage(2);
                 data.awaitJournalPurge();
@@ -106,7 +130,7 @@ public final class StoredData {
             // What follows is in the journal only, behind the newest image.
             data.pause();
             if (isKilled) {
-                data.killInAPublish();
+                data.killInAPublish(replicaServers.size());
             }
             data.save("expected.tsv", data.expected);
             data.save("checkpoints.tsv", data.checkpoints);
@@ -129,7 +153,7 @@ public final class StoredData {
 
     private void replace() throws Exception {
         Table table = create("replaced", Map.of(
-                "replica.bulk_load_generations_kept", "3", "replica.bulk_load_generation_kept_seconds", "31536000"));
+                "replica.bulk_load_generations_kept", "3", "replica.bulk_load_generation_kept_seconds", YEAR_SECONDS));
         put(table, "before", "", "gone", 0);
         load("replaced", "first", LoadMode.REPLACE);
         put(table, "between", "", "gone", 0);
@@ -171,14 +195,16 @@ public final class StoredData {
     }
 
     /** The load is published, and one member has it not, when all servers are killed. */
-    private void killInAPublish() throws Exception {
+    private void killInAPublish(int replicaServers) throws Exception {
         put(create("published", Map.of()), "before", "", "here", 0);
+        ProcessHandle halting = ProcessHandle.of(processes.replicaServerPid(0)).orElseThrow();
         client.admin().remoteCommand(REPLICAS.get(0), "replica.fault-point", List.of("engine.before-ingest", "halt"));
         client.admin().startBulkLoad(fileSet("published", "published", LoadMode.MERGE));
         expectLoaded("published", "published");
-        processes.awaitReplicaServerEnd(0, Duration.ofMillis(PATIENCE_MS));
-        processes.killReplicaServer(1);
-        processes.killReplicaServer(2);
+        halting.onExit().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        for (int i = 1; i < replicaServers; i++) {
+            processes.killReplicaServer(i);
+        }
         for (int i = 0; i < metaServers.size(); i++) {
             processes.killMetaServer(i);
         }
@@ -264,23 +290,161 @@ public final class StoredData {
         put(table, "h0", "", "after the marks", 0);
     }
 
-    private void shell(String... commands) throws Exception {
+    private void keepEpoch() throws Exception {
+        Table table = client.table("marked");
+        String epoch = shell("mark_epoch marked").replaceAll("(?s).*epoch (\\d+) is committed.*", "$1");
+        checkpoints.put("kept epoch", new TreeMap<>(expected.get("marked")));
+        put(table, "h1", "", "after the kept epoch", 0);
+        remove(table, "h2", "");
+        shell("keep_epoch marked " + epoch + " --minutes 0");
+    }
+
+    /** Two generations, the second loaded with an as-of time. */
+    private void recordWrites() throws Exception {
+        Table table = create("history", Map.of(
+                "replica.keep_writes_seconds", YEAR_SECONDS,
+                "replica.bulk_load_generation_kept_seconds", YEAR_SECONDS));
+        load("history", "earlier", LoadMode.REPLACE);
+        put(table, "load", "s5", "before the export", 0);
+        Instant asOf = timeBetweenWrites();
+        put(table, "load", "s1", "after the export", 0);
+        remove(table, "load", "s2");
+        put(table, "own", "", "after the export", DECADES_SECONDS);
+
+        shell(startCommand(fileSet("history", "later", LoadMode.REPLACE)) + " --as-of " + asOf);
+        expectLoaded("history", "later");
+        expect("history", "load", "s1", "after the export");
+        expected.get("history").remove("load\ts2");
+
+        put(table, "load", "s3", "after the load", 0);
+        remove(table, "load", "s4");
+    }
+
+    /** A held load whose pin keeps writes from before and after its start. */
+    private void hold() throws Exception {
+        Table table = create("held", Map.of(
+                "replica.keep_writes_seconds", YEAR_SECONDS, "bulk_load.hold_seconds", YEAR_SECONDS));
+        put(table, "before", "", "before the export", 0);
+        Instant asOf = timeBetweenWrites();
+        put(table, "load", "s1", "after the export", 0);
+        shell(startCommand(fileSet("held", "held", LoadMode.REPLACE)) + " --hold --as-of " + asOf);
+        remove(table, "load", "s2");
+        put(table, "load", "s3", "during the hold", 0);
+    }
+
+    private static Instant timeBetweenWrites() throws InterruptedException {
+        Thread.sleep(50);
+        Instant time = Instant.ofEpochMilli(System.currentTimeMillis());
+        Thread.sleep(50);
+        return time;
+    }
+
+    /** Leaves a set of two layers, whose files the replicas have cached, and a set with a delete that is not loaded yet. */
+    private void loadChangesOnly() throws Exception {
+        create("changes", Map.of());
+        for (int day = 1; day <= 2; day++) {
+            expected.remove("changes");
+            List<String> lines = new ArrayList<>(List.of("hash_key,value"));
+            for (int i = day; i < 100 + day; i++) {
+                String value = i % 20 == 0 ? "day " + day : "unchanged";
+                lines.add("h" + i + "," + value);
+                expect("changes", "h" + i, "", value);
+            }
+            build("changes", "daily", lines, "--changes-only");
+            shell(startCommand(new LoadSource("changes", "here", OneboxLayout.PROVIDER, "daily", LoadMode.REPLACE)));
+        }
+        build("changes", "deletes", List.of("hash_key,value,gone", "h5,,yes", "h6,merged,no"), "--delete=gone");
+    }
+
+    /** The set is for the app that a test restores from the checkpoint. */
+    private void checkpointTombstones() throws Exception {
+        remove(client.table("behind"), "load", "s2");
+        shell("checkpoint_app behind --watch --to " + directory.resolve("sets/tombstones"));
+        build("undeleted", "late", List.of("hash_key,sort_key,value", "load,s2,deleted before", "new,s,added"));
+    }
+
+    /** Leaves a good app checkpoint, a newer one that the leader has found corrupt, and a canceled one. */
+    private void spoilCheckpoints() throws Exception {
+        Table table = create("spoiled", Map.of());
+        for (int i = 0; i < 200; i++) {
+            put(table, "h" + i, "s", "x".repeat(2_000), 0);
+        }
+        Path store = directory.resolve("sets/spoiled");
+        String start = "checkpoint_app spoiled --full --to " + store;
+        shell(start + " --watch", start + " --watch");
+        List<Path> epochs;
+        try (Stream<Path> paths = Files.list(store)) {
+            epochs = paths.sorted().toList();
+        }
+        try (Stream<Path> paths = Files.walk(epochs.get(1))) {
+            for (Path file : paths.filter(path -> path.toString().endsWith(".sst")).toList()) {
+                byte[] content = Files.readAllBytes(file);
+                content[10] ^= 1;
+                Files.write(file, content);
+            }
+        }
+        // Before it deletes a checkpoint, the leader verifies the newer ones.
+        shell(1, "delete_checkpoint spoiled --epoch " + epochs.get(0).getFileName());
+        throttle("1");
+        shell(start, "cancel_checkpoint spoiled");
+        throttle("0");
+    }
+
+    /** The drain cannot finish, because the server has the only replica of a dropped app. */
+    private void drain() throws Exception {
+        processes.startReplicaServer(REPLICAS.size());
+        Readiness.await(client, REPLICAS.size() + 1, PATIENCE_MS);
+        client.admin().createApp("drained", 1, 1, Map.of(), false);
+        client.admin().awaitHealthy("drained", PATIENCE_MS);
+        put(client.table("drained"), "only", "", "copy", 0);
+        expected.remove("drained");
+        client.admin().dropApp("drained", DECADES_SECONDS);
+        shell("drain_node " + DRAINING);
+    }
+
+    private static String startCommand(LoadSource source) {
+        return "start_bulk_load --watch -a %s -c %s -p %s -r %s --mode %s"
+                .formatted(source.app(), source.clusterName(), source.provider(), source.rootPath(), source.mode());
+    }
+
+    private void build(String app, String name, List<String> csv, String... options) throws Exception {
+        Path input = Files.write(directory.resolve("input.csv"), csv);
+        List<String> words = new ArrayList<>(List.of(
+                "fileset", "build", input.toString(), "--root=" + directory.resolve("sets/" + name),
+                "--cluster=here", "--app=" + app, "--partitions=" + PARTITIONS));
+        words.addAll(List.of(options));
+        sluice(0, words);
+    }
+
+    private String shell(String... commands) throws Exception {
+        return shell(0, commands);
+    }
+
+    private String shell(int expectedExitCode, String... commands) throws Exception {
+        List<String> words = new ArrayList<>(List.of(
+                "shell", "-m", String.join(",", metaServers.stream().map(HostPort::toString).toList())));
+        for (String command : commands) {
+            words.addAll(List.of("-c", command));
+        }
+        return sluice(expectedExitCode, words);
+    }
+
+    /** Runs the command of the release, and returns its output. */
+    private static String sluice(int expectedExitCode, List<String> arguments) throws Exception {
         List<String> words = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                "dev.sluice.dist.Sluice",
-                "shell",
-                "-m",
-                String.join(",", metaServers.stream().map(HostPort::toString).toList())));
-        for (String command : commands) {
-            words.addAll(List.of("-c", command));
+                "dev.sluice.dist.Sluice"));
+        words.addAll(arguments);
+        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        int exitCode = process.waitFor();
+        if (exitCode != expectedExitCode) {
+            throw new IllegalStateException(arguments + " ended with exit code " + exitCode + ": " + output);
         }
-        int exitCode = new ProcessBuilder(words).inheritIO().start().waitFor();
-        if (exitCode != 0) {
-            throw new IllegalStateException(List.of(commands) + " ended with exit code " + exitCode);
-        }
+        return output;
     }
 
     private long countFiles(String below, String namePattern) throws Exception {

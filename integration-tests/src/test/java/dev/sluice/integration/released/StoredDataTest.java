@@ -56,14 +56,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class StoredDataTest {
     /** The stored data contains this address, which no other test uses. */
-    private static final String HOST = "127.0.83.1";
+    static final String HOST = "127.0.83.1";
 
     private static final List<HostPort> META =
             List.of(new HostPort(HOST, 34601), new HostPort(HOST, 34602), new HostPort(HOST, 34603));
     private static final List<HostPort> REPLICAS =
             List.of(new HostPort(HOST, 34801), new HostPort(HOST, 34802), new HostPort(HOST, 34803));
-    private static final int PARTITIONS = 2;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    static final int PARTITIONS = 2;
+    static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final ClientOptions PATIENT =
             ClientOptions.DEFAULTS.withTimeoutMs(20_000).withAdminTimeoutMs(20_000);
 
@@ -106,8 +106,14 @@ final class StoredDataTest {
         if (format >= 3) {
             assertImagesAndPurgedJournals(metaServers.size());
         }
-        long lastMark = format >= 6 ? lastEpochMark(archive) : 0;
-        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, REPLICAS, Map.of())
+        long lastMark = format >= 6 ? lastEpochMark(archive, format >= 7 ? 3 : 2) : 0;
+        List<HostPort> replicaServers = new ArrayList<>(REPLICAS);
+        if (format >= 7) {
+            Format7Checks.assertStoredRacks(directory);
+            replicaServers.add(Format7Checks.DRAINING);
+        }
+        Map<String, String> racks = format >= 7 ? Map.of("replication.rack", "r1,r2,r3,r4") : Map.of();
+        OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, replicaServers, racks)
                 .with(Map.of(
                         "block_service.local_service.args",
                         directory.resolve("sets").toString()));
@@ -129,6 +135,9 @@ final class StoredDataTest {
                     .until(
                             () -> client.admin().clusterInfo().get("format"),
                             String.valueOf(FormatVersions.NEWEST)::equals);
+            if (format >= 7) {
+                new Format7Checks(directory, client).assertAll(expected("expected.tsv"), expected("checkpoints.tsv"));
+            }
         }
     }
 
@@ -145,15 +154,23 @@ final class StoredDataTest {
     private void assertApps(SluiceClient client) throws IOException {
         AdminClient admin = client.admin();
         Map<String, Map<String, String>> expected = expected("expected.tsv");
-        List<AppInfo> dropped = await().atMost(PATIENCE)
-                .ignoreException(ClientException.class)
-                .until(() -> admin.listApps(AppStatus.AS_DROPPED), apps -> !apps.isEmpty());
-        admin.recallApp(dropped.get(0).getAppId(), "");
+        recall(admin, "dropped");
         if (expected.containsKey("published")) {
             awaitEnd(admin, "published");
         }
         expected.forEach((app, rows) -> assertRows(client, app, rows));
         assertThat(admin.app("written").getEnvs()).containsEntry("business.info", "kept");
+    }
+
+    static void recall(AdminClient admin, String app) {
+        List<AppInfo> dropped = await().atMost(PATIENCE)
+                .ignoreException(ClientException.class)
+                .until(() -> admin.listApps(AppStatus.AS_DROPPED), apps -> !apps.isEmpty());
+        AppInfo found = dropped.stream()
+                .filter(each -> each.getAppName().equals(app))
+                .findFirst()
+                .orElseThrow();
+        admin.recallApp(found.getAppId(), "");
     }
 
     private static void assertPausedLoadResumes(SluiceClient client) {
@@ -167,7 +184,9 @@ final class StoredDataTest {
     private static void assertKeptGenerationsReturn(SluiceClient client) throws IOException {
         AdminClient admin = client.admin();
         for (HostPort server : REPLICAS) {
-            assertThat(generations(admin, server, "replaced")).hasSize(3 * PARTITIONS);
+            assertThat(generations(admin, server, "replaced"))
+                    .as("generations, which expire a year after released/make has run")
+                    .hasSize(3 * PARTITIONS);
         }
         // Generation 0 has the rows from before the first load.
         long first = generations(admin, REPLICAS.get(0), "replaced").stream()
@@ -240,8 +259,8 @@ final class StoredDataTest {
                 client, "interrupted", paused.epoch(), expected("expected.tsv").get("interrupted"));
     }
 
-    /** The later of the two epochs that every replica of the app {@code marked} has in its log. */
-    private long lastEpochMark(Path archive) throws IOException {
+    /** The last of the epochs that every replica of the app {@code marked} has in its log. */
+    private long lastEpochMark(Path archive, int marks) throws IOException {
         List<List<Long>> marksOfLogs = new ArrayList<>();
         // Opening a log repairs its tail, which the servers must do themselves.
         Path copy = Files.createDirectories(directory.resolve("copy"));
@@ -258,8 +277,8 @@ final class StoredDataTest {
         }
         marksOfLogs.removeIf(List::isEmpty);
         assertThat(marksOfLogs).hasSize(PARTITIONS * REPLICAS.size()).containsOnly(marksOfLogs.get(0));
-        assertThat(marksOfLogs.get(0)).hasSize(2).isSorted();
-        return marksOfLogs.get(0).get(1);
+        assertThat(marksOfLogs.get(0)).hasSize(marks).isSorted();
+        return marksOfLogs.get(0).get(marks - 1);
     }
 
     private void assertEpochsContinue(SluiceClient client, long lastMark) throws IOException {
@@ -291,7 +310,7 @@ final class StoredDataTest {
         return ended;
     }
 
-    private static List<StoredCheckpoint> oldestFirst(List<StoredCheckpoint> checkpoints) {
+    static List<StoredCheckpoint> oldestFirst(List<StoredCheckpoint> checkpoints) {
         return checkpoints.stream()
                 .sorted(Comparator.comparingLong(StoredCheckpoint::epoch))
                 .toList();
@@ -301,7 +320,7 @@ final class StoredDataTest {
         return directory.resolve("sets").resolve(below).toString();
     }
 
-    private static List<Path> find(Path below, String namePattern) throws IOException {
+    static List<Path> find(Path below, String namePattern) throws IOException {
         try (Stream<Path> paths = Files.walk(below)) {
             return paths.filter(path -> path.getFileName().toString().matches(namePattern))
                     .toList();
@@ -316,14 +335,14 @@ final class StoredDataTest {
                 .readTree(kept).findValues("id").stream().map(JsonNode::asLong).toList();
     }
 
-    private static void awaitEnd(AdminClient admin, String app) {
+    static void awaitEnd(AdminClient admin, String app) {
         LoadStatus ended = await().atMost(PATIENCE)
                 .ignoreException(ClientException.class)
                 .until(() -> admin.queryBulkLoad(app), LoadStatus::isEnded);
         assertThat(ended.status()).as(ended.toString()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
     }
 
-    private static void assertRows(SluiceClient client, String app, Map<String, String> expected) {
+    static void assertRows(SluiceClient client, String app, Map<String, String> expected) {
         client.admin().awaitHealthy(app, (int) PATIENCE.toMillis());
         assertThat(rows(client, app)).as(app).isEqualTo(expected);
         int id = client.admin().app(app).getAppId();
@@ -335,11 +354,11 @@ final class StoredDataTest {
                         .isEmpty());
     }
 
-    private static Map<String, String> rows(SluiceClient client, String app) {
+    static Map<String, String> rows(SluiceClient client, String app) {
         return rows(client.table(app));
     }
 
-    private static Map<String, String> rows(Table table) {
+    static Map<String, String> rows(Table table) {
         try (Stream<dev.sluice.client.Row> rows = table.scan(ScanOptions.all()).stream()) {
             return rows.collect(Collectors.toMap(
                     row -> text(row.hashKey()) + "\t" + text(row.sortKey()),
