@@ -27,6 +27,11 @@ public interface FileSystem {
     /** Names (not paths) in a directory, sorted; empty if it does not exist. */
     List<String> list(Path directory) throws IOException;
 
+    /** Like {@link #list}, but also reaches files whose names the locale's encoding cannot represent. */
+    default List<Path> listPaths(Path directory) throws IOException {
+        return list(directory).stream().map(directory::resolve).toList();
+    }
+
     boolean isDirectory(Path path);
 
     void createDirectories(Path directory) throws IOException;

@@ -47,10 +47,16 @@ public final class LocalFileSystem implements FileSystem {
 
     @Override
     public List<String> list(Path directory) throws IOException {
+        return listPaths(directory).stream()
+                .map(child -> child.getFileName().toString())
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public List<Path> listPaths(Path directory) throws IOException {
         try (Stream<Path> children = Files.list(directory)) {
-            return children.map(child -> child.getFileName().toString())
-                    .sorted()
-                    .toList();
+            return children.sorted().toList();
         } catch (NoSuchFileException | NotDirectoryException e) {
             return List.of();
         }

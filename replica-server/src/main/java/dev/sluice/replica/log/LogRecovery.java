@@ -1,12 +1,9 @@
 package dev.sluice.replica.log;
 
 import dev.sluice.common.file.FileSystem;
-import dev.sluice.replica.log.SegmentFormat.BadHeaderException;
 import dev.sluice.replica.log.SegmentFormat.Header;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,42 +44,30 @@ final class LogRecovery {
     }
 
     private void run() throws IOException {
-        List<String> segments = new ArrayList<>();
-        for (String name : files.list(directory)) {
-            if (SegmentFormat.isSegment(name)) {
-                segments.add(name);
-            }
-        }
+        LocalizedSegments.migrate(files, directory);
+        List<String> segments =
+                files.list(directory).stream().filter(SegmentNames::isSegment).toList();
         for (int i = 0; i < segments.size(); i++) {
             readSegment(segments.get(i), i == segments.size() - 1);
         }
+        new UnknownFiles(files, directory, anySegment ? SegmentNames.sequence(segments.get(0)) : 0).check();
     }
 
     private void readSegment(String name, boolean last) throws IOException {
         Path path = directory.resolve(name);
-        ByteBuffer bytes = readAll(path);
-        Header header;
-        try {
-            header = SegmentFormat.header(path, bytes);
-        } catch (BadHeaderException e) {
-            if (last && !hasRecordAfter(bytes, SegmentFormat.sequence(name), 0)) {
-                LOG.warn("{}: {}; deleting the segment, because it contains no records", path, e.getMessage());
-                files.delete(path);
-                files.syncDirectory(directory);
-                return;
-            }
-            throw new LogException(path + " is damaged at offset 0: " + e.getMessage(), e);
-        }
-        if (header.sequence() != SegmentFormat.sequence(name)) {
-            throw new LogException(path + " has a mismatched segment number in its header: " + header.sequence());
+        SegmentContent content = SegmentContent.read(files, path, SegmentNames.sequence(name));
+        Header header = content.header(last);
+        if (header == null) {
+            LOG.warn("{}: deleting the segment, because its header is torn and it contains no records", path);
+            files.delete(path);
+            files.syncDirectory(directory);
+            return;
         }
         beginSegment(path, header);
-        int end = readRecords(path, header.sequence(), bytes);
-        if (end < bytes.limit()) {
-            if (!last || hasRecordAfter(bytes, header.sequence(), end + 1)) {
-                throw new LogException(path + " is damaged at offset " + end + " of " + bytes.limit());
-            }
-            LOG.warn("{}: truncating a torn tail of {} bytes at offset {}", path, bytes.limit() - end, end);
+        int end = content.readRecords(last, (payload, offset) -> indexRecord(path, header.sequence(), offset, payload));
+        int size = content.bytes().limit();
+        if (end < size) {
+            LOG.warn("{}: truncating a torn tail of {} bytes at offset {}", path, size - end, end);
             truncate(path, end);
         }
         lastSequence = header.sequence();
@@ -102,19 +87,6 @@ final class LogRecovery {
         anySegment = true;
     }
 
-    private int readRecords(Path path, long sequence, ByteBuffer bytes) {
-        int offset = SegmentFormat.HEADER_BYTES;
-        while (offset < bytes.limit()) {
-            byte[] payload = SegmentFormat.recordAt(bytes, sequence, offset);
-            if (payload == null) {
-                return offset;
-            }
-            indexRecord(path, sequence, offset, payload);
-            offset += SegmentFormat.RECORD_HEADER_BYTES + payload.length;
-        }
-        return offset;
-    }
-
     private void indexRecord(Path path, long sequence, int offset, byte[] payload) {
         long decree = SegmentFormat.decree(payload);
         switch (payload[0]) {
@@ -128,23 +100,6 @@ final class LogRecovery {
                 index.add(sequence, offset, SegmentFormat.RECORD_HEADER_BYTES + payload.length);
             }
             default -> throw new LogException(path + ", offset " + offset + ": record of unknown kind " + payload[0]);
-        }
-    }
-
-    private static boolean hasRecordAfter(ByteBuffer bytes, long sequence, int from) {
-        for (int offset = from; offset < bytes.limit(); offset++) {
-            if (SegmentFormat.recordAt(bytes, sequence, offset) != null) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private ByteBuffer readAll(Path path) throws IOException {
-        try (FileSystem.File file = files.openForRead(path)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
-            file.read(bytes, 0);
-            return bytes.flip();
         }
     }
 

@@ -6,6 +6,7 @@ import dev.sluice.replica.mutation.MutationCodec;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,6 @@ final class SegmentFormat {
 
     private static final long MAGIC = 0x534C_5543_4C4F_4731L; // "SLUCLOG1"
     private static final int FLAG_RESTART = 1;
-    private static final String SUFFIX = ".log";
 
     private SegmentFormat() {}
 
@@ -89,6 +89,11 @@ final class SegmentFormat {
                 bytes.getLong(start + 16), bytes.getLong(start + 24), (bytes.getInt(start + 12) & FLAG_RESTART) != 0);
     }
 
+    /** Returns the sequence number in a header of {@link #HEADER_BYTES}, without verifying it; empty if the magic number is missing. */
+    static OptionalLong declaredSequence(ByteBuffer header) {
+        return header.getLong(0) == MAGIC ? OptionalLong.of(header.getLong(16)) : OptionalLong.empty();
+    }
+
     static byte[] payload(Mutation mutation) {
         byte[] encoded = MutationCodec.encode(mutation);
         return ByteBuffer.allocate(PAYLOAD_HEADER_BYTES + encoded.length)
@@ -140,20 +145,6 @@ final class SegmentFormat {
         crc.update(ByteBuffer.allocate(16).putLong(sequence).putLong(offset).flip());
         crc.update(payload, 0, payload.length);
         return (int) crc.getValue();
-    }
-
-    static String fileName(long sequence) {
-        return String.format(Locale.ROOT, "%016d%s", sequence, SUFFIX);
-    }
-
-    static boolean isSegment(String fileName) {
-        return fileName.length() == 16 + SUFFIX.length()
-                && fileName.endsWith(SUFFIX)
-                && fileName.chars().limit(16).allMatch(c -> c >= '0' && c <= '9');
-    }
-
-    static long sequence(String fileName) {
-        return Long.parseLong(fileName.substring(0, 16));
     }
 
     private static int crc(byte[] bytes, int offset, int length) {

@@ -29,7 +29,7 @@ final class SegmentReader implements AutoCloseable {
 
     /** Returns the record's payload. If it is corrupt, throws a {@link LogException} that names the segment and offset. */
     byte[] read(long ofSequence, int offset) {
-        Path path = directory.resolve(SegmentFormat.fileName(ofSequence));
+        Path path = directory.resolve(SegmentNames.of(ofSequence));
         boolean wasOpen = segment != null && sequence == ofSequence;
         try {
             FileSystem.File file = open(ofSequence, path);

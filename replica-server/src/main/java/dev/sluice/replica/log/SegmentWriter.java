@@ -57,7 +57,7 @@ final class SegmentWriter {
         this.sealed = lastSequence - 1;
         this.end = lastSegmentBytes;
         if (lastSequence > 0) {
-            segment = files.open(directory.resolve(SegmentFormat.fileName(lastSequence)));
+            segment = files.open(directory.resolve(SegmentNames.of(lastSequence)));
         }
     }
 
@@ -141,7 +141,7 @@ final class SegmentWriter {
         flush(true);
         close();
         sealed = newest;
-        segment = createFile(SegmentFormat.fileName(header.sequence()), header.toBytes());
+        segment = createFile(SegmentNames.of(header.sequence()), header.toBytes());
         newest = header.sequence();
         end = SegmentFormat.HEADER_BYTES;
     }
@@ -174,14 +174,14 @@ final class SegmentWriter {
         while (offset < end) {
             byte[] payload = SegmentFormat.recordAt(bytes, newest, offset);
             if (payload == null) {
-                throw new LogException(directory.resolve(SegmentFormat.fileName(newest)) + ": the record at offset "
-                        + offset + " is lost: it was written, but an fsync failed");
+                throw new LogException(directory.resolve(SegmentNames.of(newest)) + ": the record at offset " + offset
+                        + " is lost: it was written, but an fsync failed");
             }
             offset += SegmentFormat.RECORD_HEADER_BYTES + payload.length;
         }
-        String name = SegmentFormat.fileName(newest);
-        FileSystem.File copy = createFile(name + ".tmp", bytes);
-        files.rename(directory.resolve(name + ".tmp"), directory.resolve(name));
+        String name = SegmentNames.of(newest);
+        FileSystem.File copy = createFile(name + SegmentNames.COPY_SUFFIX, bytes);
+        files.rename(directory.resolve(name + SegmentNames.COPY_SUFFIX), directory.resolve(name));
         segment = copy;
         old.close();
         files.syncDirectory(directory);
@@ -189,7 +189,7 @@ final class SegmentWriter {
 
     private void delete(long beforeSequence) throws IOException {
         for (String name : files.list(directory)) {
-            if (SegmentFormat.isSegment(name) && SegmentFormat.sequence(name) < beforeSequence) {
+            if (SegmentNames.isSegment(name) && SegmentNames.sequence(name) < beforeSequence) {
                 files.delete(directory.resolve(name));
                 // Sync after each deletion, so that a crash leaves no gap between segments.
                 files.syncDirectory(directory);

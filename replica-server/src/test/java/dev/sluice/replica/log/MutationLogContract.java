@@ -205,7 +205,7 @@ abstract class MutationLogContract {
     @Test
     void aNewSegmentWithATornHeaderIsDeleted() throws IOException {
         append(1, 3);
-        Path torn = directory().resolve(SegmentFormat.fileName(2));
+        Path torn = directory().resolve(SegmentNames.of(2));
         try (FileSystem.File file = files().create(torn)) {
             file.write(ByteBuffer.allocate(20), 0);
         }

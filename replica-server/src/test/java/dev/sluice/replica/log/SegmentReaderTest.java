@@ -21,7 +21,7 @@ class SegmentReaderTest {
     @BeforeEach
     void makeSegment() throws IOException {
         files.createDirectories(DIRECTORY);
-        files.create(DIRECTORY.resolve(SegmentFormat.fileName(SEGMENT))).close();
+        files.create(DIRECTORY.resolve(SegmentNames.of(SEGMENT))).close();
     }
 
     /** The read-ahead may cover a range of the segment before its records are written. */
@@ -54,7 +54,7 @@ class SegmentReaderTest {
         int second = write(0, SegmentFormat.dropPayload(1));
         assertThat(reader.read(SEGMENT, 0)).isEqualTo(SegmentFormat.dropPayload(1));
 
-        Path segment = DIRECTORY.resolve(SegmentFormat.fileName(SEGMENT));
+        Path segment = DIRECTORY.resolve(SegmentNames.of(SEGMENT));
         files.rename(segment, DIRECTORY.resolve("old"));
         files.create(segment).close();
         write(write(0, SegmentFormat.dropPayload(1)), SegmentFormat.dropPayload(2));
@@ -65,7 +65,7 @@ class SegmentReaderTest {
     void damageIsNamed() throws IOException {
         int second = write(0, SegmentFormat.dropPayload(1));
         write(second, SegmentFormat.dropPayload(2));
-        try (FileSystem.File file = files.open(DIRECTORY.resolve(SegmentFormat.fileName(SEGMENT)))) {
+        try (FileSystem.File file = files.open(DIRECTORY.resolve(SegmentNames.of(SEGMENT)))) {
             file.write(ByteBuffer.wrap(new byte[] {9}), second + SegmentFormat.RECORD_HEADER_BYTES);
         }
         assertThat(reader.read(SEGMENT, 0)).isEqualTo(SegmentFormat.dropPayload(1));
@@ -76,7 +76,7 @@ class SegmentReaderTest {
     private int write(int offset, byte[] payload) throws IOException {
         ByteBuffer record = ByteBuffer.allocate(SegmentFormat.RECORD_HEADER_BYTES + payload.length);
         SegmentFormat.putRecord(record, SEGMENT, offset, payload);
-        try (FileSystem.File file = files.open(DIRECTORY.resolve(SegmentFormat.fileName(SEGMENT)))) {
+        try (FileSystem.File file = files.open(DIRECTORY.resolve(SegmentNames.of(SEGMENT)))) {
             file.write(record.flip(), offset);
         }
         return offset + record.limit();
