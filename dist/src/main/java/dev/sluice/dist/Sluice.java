@@ -1,5 +1,7 @@
 package dev.sluice.dist;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.sluice.client.ClientException;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.rpc.RpcException;
@@ -18,6 +20,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
@@ -59,6 +62,8 @@ public final class Sluice {
 
     /** Runs a command and exits with its code: 0 for success, 1 for failure, 2 for a usage error. */
     public static void main(String[] args) {
+        // Libraries format numbers and change case in the default locale.
+        Locale.setDefault(Locale.ROOT);
         // Tools log only warnings; server and cluster commands configure their own logging.
         QuietLogbackProvider.use();
         // Netty's buffer events would load and initialize Flight Recorder in every process.
@@ -70,7 +75,10 @@ public final class Sluice {
         // Otherwise picocli looks for Groovy's and JDBC's classes, which opens every jar.
         System.getProperties().putIfAbsent("picocli.disable.closures", "true");
         System.getProperties().putIfAbsent("picocli.converters.excludes", "java.sql.*");
-        System.exit(run(LazyCommandLine.of(Sluice.class, args), args));
+        CommandLine root = LazyCommandLine.of(Sluice.class, args)
+                .setOut(new PrintWriter(System.out, true, UTF_8))
+                .setErr(new PrintWriter(System.err, true, UTF_8));
+        System.exit(run(root, args));
     }
 
     /** Runs a command with the argument handling, output escaping and error reporting that all commands share. */

@@ -9,6 +9,7 @@ import dev.sluice.shell.fileset.FilesetCommand;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,6 +81,26 @@ final class SluiceTest {
         if (OS.LINUX.isCurrentOs()) {
             assertThat(runWithLastArgument("version", "a\\357\\277\\275")).contains("Unmatched argument");
         }
+    }
+
+    @Test
+    void outputIsUtf8WithAsciiDigitsInAnyLocale(@TempDir Path scratch) throws Exception {
+        Path arguments = Files.writeString(scratch.resolve("arguments"), "version \u00e9\u20ac");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-Dfile.encoding=ISO-8859-1",
+                        "-Duser.language=ar",
+                        "-Duser.country=EG",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Sluice.class.getName(),
+                        "@" + arguments)
+                .redirectErrorStream(true)
+                .start();
+        assertThat(new String(process.getInputStream().readAllBytes(), UTF_8)).contains("index 1: '\u00e9\u20ac'");
+        assertThat(process.waitFor()).isEqualTo(2);
     }
 
     /** The shell expands octal escapes in the last argument, because Java cannot pass arbitrary bytes. */

@@ -12,6 +12,15 @@ import dev.sluice.wire.bulkload.TargetLoad;
  */
 record StartRecord(
         String fingerprint, String provider, String directory, int mode, long afterLoadId, long rows, long bytes) {
+    StartRecord {
+        // A stored fingerprint may have the digits of its writer's locale.
+        StringBuilder ascii = new StringBuilder();
+        fingerprint
+                .codePoints()
+                .forEach(c -> ascii.appendCodePoint(Character.isDigit(c) ? '0' + Character.digit(c, 10) : c));
+        fingerprint = ascii.toString();
+    }
+
     boolean describes(TargetLoad load) {
         return load.getLoadId() > afterLoadId
                 && load.getMode() == mode
