@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.state.CheckpointOutcome;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.replica.ReplicaOptions;
@@ -36,7 +37,7 @@ final class BrokenCheckpointStoresTest {
             new TreeMap<>(partitionsByApp)
                     .forEach((app, partitions) -> administrator.createApp(app, partitions, Map.of()));
             runUntil(() ->
-                    cluster.faultOfPartitions().isEmpty() && cluster.state().format() >= 7);
+                    cluster.faultOfPartitions().isEmpty() && cluster.state().format() == FormatVersions.NEWEST);
         }
 
         void runUntil(BooleanSupplier done) {

@@ -9,6 +9,7 @@ import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcClient;
@@ -67,7 +68,7 @@ final class EpochScenario {
         this.client = new SimulatedProcess(cluster.world(), "reader", new SimulatedProcess.ClockOfMachine(0, 1, 0));
         this.rpc = cluster.network().client(new HostPort("10.0.9.3", 5000), client, null);
         await("all servers", () -> cluster.nodes().stream().allMatch(this::isUp));
-        await("the newest format", () -> cluster.state().format() >= 7);
+        await("the newest format", () -> cluster.state().format() == FormatVersions.NEWEST);
         CreateAppOptions options = new CreateAppOptions()
                 .setPartitionCount(PARTITIONS)
                 .setReplicaCount(replicas)
