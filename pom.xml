@@ -235,6 +235,39 @@
       </plugin>
       <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId></plugin>
       <plugin>
+        <!--
+          Rejects every use of the default locale, charset and time zone. Error Prone reports most of them earlier, but
+          not method references, System.out.printf, Calendar or an explicit request for the default.
+        -->
+        <groupId>de.thetaphi</groupId><artifactId>forbiddenapis</artifactId><version>3.11</version>
+        <configuration>
+          <bundledSignatures><bundledSignature>jdk-unsafe</bundledSignature></bundledSignatures>
+          <signatures>
+            @defaultMessage Use Locale.ROOT
+            java.util.Locale#getDefault(**)
+            java.io.Console#format(java.lang.String,java.lang.Object[])
+            java.io.Console#printf(java.lang.String,java.lang.Object[])
+            java.time.format.DecimalStyle#ofDefaultLocale()
+            @defaultMessage Name the charset
+            java.nio.charset.Charset#defaultCharset()
+            java.lang.Process#inputReader()
+            java.lang.Process#errorReader()
+            java.lang.Process#outputWriter()
+            @defaultMessage Use UTC, or LocalTimeZone for times that people give or read
+            java.time.Clock#systemDefaultZone()
+            java.time.ZoneId#systemDefault()
+            java.time.ZonedDateTime#now()
+            java.text.SimpleDateFormat
+            java.util.Date#toString()
+            java.util.TimeZone#getDefault()
+          </signatures>
+          <excludes><exclude>dev/sluice/common/time/LocalTimeZone.class</exclude></excludes>
+        </configuration>
+        <executions>
+          <execution><id>platform-defaults</id><phase>verify</phase><goals><goal>check</goal><goal>testCheck</goal></goals></execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Fixed seeds for all property tests. -->
         <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
         <executions>

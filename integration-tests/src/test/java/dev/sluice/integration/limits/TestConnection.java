@@ -55,7 +55,7 @@ final class TestConnection implements AutoCloseable {
     }
 
     void send(String taskCode, TBase<?, ?> request) throws IOException, TException {
-        out.writeBytes("THFT");
+        out.write("THFT".getBytes(UTF_8));
         for (int word : new int[] {0, V0_HEADER_BYTES, 0, 16 + taskCode.length() + sizeOf(request), 0}) {
             out.writeInt(word);
         }
@@ -63,7 +63,7 @@ final class TestConnection implements AutoCloseable {
             out.writeInt(word);
         }
         out.writeInt(taskCode.length());
-        out.writeBytes(taskCode);
+        out.write(taskCode.getBytes(UTF_8));
         out.writeInt(1);
         out.writeByte(request instanceof WireLong ? TType.I64 : TType.STRUCT);
         out.writeShort(1);
