@@ -591,7 +591,7 @@ struct BackupSchedule {
     2: optional string place;        // a URI or an absolute path
     3: optional i64 everySeconds;    // 0: at times of the day
     4: optional list<string> at;     // hh:mm
-    5: optional string zone;         // of these times, such as Europe/Berlin
+    5: optional string zone;         // of these times, such as Europe/Berlin; set together with them, UTC if absent
     6: optional i32 keep;            // number of newest checkpoints to keep
     7: optional i64 keepSeconds;     // minimum retention of each checkpoint
     8: optional bool off;

@@ -61,7 +61,8 @@ final class ScheduleCommands {
                 names = "--zone",
                 defaultValue = "",
                 paramLabel = "<zone>",
-                description = "Time zone of --at, such as Europe/Berlin or UTC (default: this shell's time zone).")
+                description = "Time zone of --at, such as Europe/Berlin or UTC (default: the schedule's time zone,"
+                        + " or this shell's if the schedule has no times of day yet).")
         private String zone;
 
         @Option(
@@ -99,15 +100,15 @@ final class ScheduleCommands {
             ScheduleChange change = ScheduleChange.NONE;
             change = directory.isEmpty() ? change : change.to(ServerPath.of(directory));
             change = every.isEmpty() ? change : change.every(DisplayFormats.time("--every", every));
-            change = at.isEmpty() ? change : change.at(at, zone());
+            change = at.isEmpty() ? change : change.at(at);
+            if (!zone.isEmpty() || (!at.isEmpty() && !hasStoredZone())) {
+                change = change.zone(zone());
+            }
             change = keep == null ? change : change.keep(keep);
             change = keepFor.isEmpty() ? change : change.keepFor(DisplayFormats.time("--keep-for", keepFor));
             if (!fullEvery.isEmpty()) {
                 change = change.fullEvery(
                         fullEvery.equals("never") ? Duration.ZERO : DisplayFormats.time("--full-every", fullEvery));
-            }
-            if (!zone.isEmpty() && at.isEmpty()) {
-                throw new ShellFailure("--zone applies to the times of --at: specify both");
             }
             if (on && off) {
                 throw new ShellFailure("--on and --off are mutually exclusive");
@@ -116,6 +117,11 @@ final class ScheduleCommands {
             session.admin().checkpoints().setSchedule(app, change);
             print(session, json, session.admin().checkpoints().schedules(app));
             return Shell.DONE;
+        }
+
+        private boolean hasStoredZone() {
+            return session.admin().checkpoints().schedules(app).stream()
+                    .anyMatch(schedule -> !schedule.at().isEmpty());
         }
 
         private ZoneId zone() {

@@ -8,6 +8,7 @@ import dev.sluice.wire.admin.AddBackupPolicyRequest;
 import dev.sluice.wire.admin.BackupChangeResponse;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPolicies;
+import dev.sluice.wire.admin.BackupSchedule;
 import dev.sluice.wire.admin.CancelBackupAppRequest;
 import dev.sluice.wire.admin.CancelBackupAppResponse;
 import dev.sluice.wire.admin.CreateAppResponse;
@@ -176,7 +177,31 @@ public final class AsyncCheckpoints {
      * like {@link #start} if the directory is unusable.
      */
     public CompletableFuture<Void> setSchedule(String app, ScheduleChange change) {
-        return change("schedule of app '" + app + "'", AdminRpcs.SET_BACKUP_SCHEDULE, change.of(app));
+        return withTimesAndZone(change.of(app))
+                .thenCompose(wanted -> change("schedule of app '" + app + "'", AdminRpcs.SET_BACKUP_SCHEDULE, wanted));
+    }
+
+    /** Meta servers replace the times of day and their zone together, so a request with only one of them gets the stored other one. */
+    private CompletableFuture<BackupSchedule> withTimesAndZone(BackupSchedule wanted) {
+        boolean hasTimes = wanted.getAtSize() > 0;
+        if (hasTimes == wanted.isSetZone()) {
+            return CompletableFuture.completedFuture(wanted);
+        }
+        return schedules(wanted.getAppName()).thenApply(schedules -> {
+            Optional<CheckpointSchedule> daily =
+                    schedules.stream().filter(each -> !each.at().isEmpty()).findFirst();
+            if (hasTimes) {
+                return wanted.setZone(daily.map(CheckpointSchedule::zone).orElse("UTC"));
+            }
+            if (daily.isEmpty() || wanted.isSetEverySeconds()) {
+                throw new ClientException(
+                        ErrorCode.ERR_INVALID_PARAMETERS,
+                        "schedule of app '" + wanted.getAppName() + "'",
+                        "time zone " + wanted.getZone()
+                                + " applies only to times of day: specify them with --at, or omit the zone");
+            }
+            return wanted.setAt(daily.get().at());
+        });
     }
 
     /**

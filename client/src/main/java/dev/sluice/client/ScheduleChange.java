@@ -43,7 +43,17 @@ public final class ScheduleChange {
      * @param times the times, as {@code hh:mm}
      */
     public ScheduleChange at(List<String> times, ZoneId zone) {
-        return new ScheduleChange(wanted.deepCopy().setAt(times).setZone(zone.getId()));
+        return at(times).zone(zone);
+    }
+
+    /** Like {@link #at(List, ZoneId)}, but keeps the schedule's time zone. A schedule that has no times of day yet gets UTC. */
+    public ScheduleChange at(List<String> times) {
+        return new ScheduleChange(wanted.deepCopy().setAt(times));
+    }
+
+    /** Sets the time zone of the times of day. A schedule with an interval has no time zone, and the change is refused. */
+    public ScheduleChange zone(ZoneId zone) {
+        return new ScheduleChange(wanted.deepCopy().setZone(zone.getId()));
     }
 
     /** Sets the number of newest checkpoints to retain. */

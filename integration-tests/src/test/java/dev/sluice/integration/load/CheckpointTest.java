@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.pegasus.testing.PegasusBackupFixture;
+import dev.sluice.client.CheckpointSchedule;
 import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.Checkpoints;
@@ -44,6 +45,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -537,7 +539,40 @@ final class CheckpointTest {
         checkpoints().removeSchedule(app);
     }
 
+    @Test
+    void aScheduleKeepsEverySettingThatIsNotGiven() throws Exception {
+        fill(Map.of());
+        CheckpointSchedule first = scheduleAfter(
+                "--to " + backups + " --at 03:00 --zone Asia/Tokyo --keep 5 --keep-for 2d --full-every 7d --off");
+
+        CheckpointSchedule moved = scheduleAfter("--at 04:00");
+        assertThat(moved).usingRecursiveComparison().ignoringFields("at").isEqualTo(first);
+        assertThat(moved.at()).containsExactly("04:00");
+        CheckpointSchedule zoned = scheduleAfter("--zone Europe/Berlin");
+        assertThat(zoned).usingRecursiveComparison().ignoringFields("zone").isEqualTo(moved);
+        assertThat(zoned.zone()).isEqualTo("Europe/Berlin");
+        for (String same : List.of("--to " + backups, "--keep 5", "--keep-for 2d", "--full-every 7d", "--off")) {
+            assertThat(scheduleAfter(same)).as(same).isEqualTo(zoned);
+        }
+        checkpoints().setSchedule(app, ScheduleChange.NONE.at(List.of("03:00")));
+        assertThat(checkpoints().schedules(app).get(0).zone()).isEqualTo("Europe/Berlin");
+        checkpoints().setSchedule(app, ScheduleChange.NONE.zone(ZoneId.of("Asia/Tokyo")));
+        assertThat(checkpoints().schedules(app)).containsExactly(first);
+
+        assertThat(scheduleAfter("--every 1h"))
+                .usingRecursiveComparison()
+                .ignoringFields("at", "zone", "everySeconds")
+                .isEqualTo(first);
+        assertThatThrownBy(() -> checkpoints().setSchedule(app, ScheduleChange.NONE.zone(ZoneId.of("UTC"))))
+                .hasMessageContaining("applies only to times of day");
+        checkpoints().removeSchedule(app);
+    }
+
     private long fullEveryAfter(String options) {
+        return scheduleAfter(options).fullEverySeconds();
+    }
+
+    private CheckpointSchedule scheduleAfter(String options) {
         StringWriter output = new StringWriter();
         int code = new CommandLine(new ShellCommand())
                 .setOut(new PrintWriter(output))
@@ -548,7 +583,7 @@ final class CheckpointTest {
                         "-c",
                         "set_checkpoint_schedule " + app + " " + options);
         assertThat(code).as(output.toString()).isZero();
-        return checkpoints().schedules(app).get(0).fullEverySeconds();
+        return checkpoints().schedules(app).get(0);
     }
 
     /** S1.14: deleting a checkpoint leaves the others restorable. The newest good one and one being restored cannot be deleted. */
