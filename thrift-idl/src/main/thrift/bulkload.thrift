@@ -163,6 +163,8 @@ struct QueryLoadHistoryResponse {
 // Sluice extension: approves held loads, which are then published together.
 struct PublishBulkLoadRequest {
     1: list<string> appNames = [];
+    // One for each app. Older servers would skip them, so they are sent with RPC_CM_PUBLISH_BULK_LOAD_BY_ID.
+    2: optional list<i64> loadIds;
 }
 
 struct ApprovedLoad {

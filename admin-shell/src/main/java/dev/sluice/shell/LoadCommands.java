@@ -238,10 +238,22 @@ final class LoadCommands {
                             + " --watch shows its progress");
                 }
             }
-            session.printMessage(json, "start bulk load succeed");
+            printStarted(load.id().id());
             return watch
                     ? watch(session, json, load.id(), conditions.conditions().holds())
                     : Shell.DONE;
+        }
+
+        private void printStarted(long loadId) {
+            String started = "start bulk load succeed";
+            if (conditions.conditions().holds()) {
+                Map<String, Object> fields = new LinkedHashMap<>();
+                fields.put("result", started);
+                fields.put("load_id", loadId);
+                session.printMessage(json, started + ", load id " + loadId, fields);
+            } else {
+                session.printMessage(json, started);
+            }
         }
 
         /** Waits until the set is accepted, or until the failed load has ended, so that the next one can start. */

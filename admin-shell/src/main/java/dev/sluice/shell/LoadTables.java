@@ -97,6 +97,9 @@ final class LoadTables {
         if (status.status() == BulkLoadStatus.BLS_INGESTING) {
             table.add("app_total_ingestion_progress", status.ingestPercent());
         }
+        if (status.loadId() != 0) {
+            table.add("load_id", status.loadId());
+        }
         if (!status.hint().isEmpty()) {
             table.add("hint", status.hint());
         }

@@ -2,6 +2,7 @@ package dev.sluice.shell;
 
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadStatus;
+import dev.sluice.client.OperationTracker.Approval;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Option;
         description = {
             "Publishes loads that were started with --hold, and waits for the result.",
             "Several apps are published at one epoch: all of them, or none. Exits with 0",
-            "only if the rows are visible."
+            "only if the loads are published."
         })
 final class PublishCommand extends SessionCommand {
     @Option(
@@ -26,6 +27,14 @@ final class PublishCommand extends SessionCommand {
             paramLabel = "APP",
             description = "App names, separated by commas.")
     private List<String> apps = new ArrayList<>();
+
+    @Option(
+            names = "--load-id",
+            split = ",",
+            paramLabel = "ID",
+            description = "Publish only these loads: one id for each app, in the same order. Succeeds if they are"
+                    + " already published, so the command can be retried.")
+    private List<Long> loadIds = new ArrayList<>();
 
     @Option(
             names = {"-w", "--watch"},
@@ -39,14 +48,17 @@ final class PublishCommand extends SessionCommand {
 
     @Override
     public Integer call() {
-        List<Supplier<LoadStatus>> queries;
+        Approval approval;
         try {
-            queries = session.tracker().publishLoads(apps).stream()
-                    .map(session.tracker()::followLoad)
-                    .toList();
+            approval = session.tracker().publishLoads(apps, loadIds);
         } catch (ClientException e) {
             return LoadCommands.refused(session, json, "publish", e);
         }
+        if (!approval.note().isEmpty() && !session.json(json)) {
+            session.out().println(approval.note());
+        }
+        List<Supplier<LoadStatus>> queries =
+                approval.loads().stream().map(session.tracker()::followLoad).toList();
         List<LoadStatus> ends = Watch.until(
                 session,
                 json,
@@ -54,8 +66,9 @@ final class PublishCommand extends SessionCommand {
                 PublishCommand::isSettled,
                 PublishCommand::show);
         if (session.json(json)) {
-            TextTable table = TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint");
-            ends.forEach(end -> table.add(end.app(), end.status(), isVisible(end) ? "" : end.hint()));
+            TextTable table = TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint", "load_id");
+            ends.forEach(end ->
+                    table.add(end.app(), end.status(), isVisible(end) ? approval.note() : end.hint(), end.loadId()));
             session.print(json, table);
         } else if (!isSettled(ends)) {
             session.out().println("the publish continues; query_bulk_load_status -a APP --watch shows its progress");

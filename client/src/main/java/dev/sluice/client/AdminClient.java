@@ -302,6 +302,11 @@ public final class AdminClient {
         ClientException.await(async.publishBulkLoad(apps));
     }
 
+    /** Like {@link #publishBulkLoad}, but approves only the load with the given id of each app, and succeeds if they are already published. */
+    public void publishBulkLoadById(Map<String, Long> loadIds) {
+        ClientException.await(async.publishBulkLoadById(loadIds));
+    }
+
     /** Pauses, resumes or cancels an app's load. Returns once the meta leader has accepted the change; replicas apply it later. */
     public void controlBulkLoad(String app, BulkLoadControlType type) {
         ClientException.await(async.controlBulkLoad(app, type));

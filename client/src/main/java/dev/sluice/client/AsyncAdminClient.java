@@ -776,6 +776,31 @@ public final class AsyncAdminClient {
         return sendPublish(apps).thenAccept(reply -> {});
     }
 
+    /**
+     * Like {@link #publishBulkLoad(List)}, but approves only these loads, and can be repeated. If all of them are already published, it
+     * succeeds and changes nothing, even after later loads or a rollback. {@link LoadStatus#loadId} and {@link #loadHistory} give the ids.
+     *
+     * <p>Also fails with {@code ERR_OBJECT_NOT_FOUND} if a load is not in its app's history; with {@code ERR_INVALID_STATE} if a load has
+     * failed, was canceled or has no hold, or if only some are published; with {@code ERR_HANDLER_NOT_FOUND} if the meta leader runs a
+     * release that cannot publish by id.
+     *
+     * @param loadIds by app name, for 1 to 100 apps
+     */
+    public CompletableFuture<Void> publishBulkLoadById(Map<String, Long> loadIds) {
+        Map<String, Long> sorted = new TreeMap<>(loadIds);
+        return sendPublish(List.copyOf(sorted.keySet()), List.copyOf(sorted.values()))
+                .thenAccept(reply -> {});
+    }
+
+    CompletableFuture<PublishBulkLoadResponse> sendPublish(List<String> apps, List<Long> loadIds) {
+        return calls.call(
+                "publish bulk load of " + String.join(",", apps) + " by load id",
+                AdminRpcs.PUBLISH_BULK_LOAD_BY_ID,
+                new PublishBulkLoadRequest(List.copyOf(apps)).setLoadIds(List.copyOf(loadIds)),
+                PublishBulkLoadResponse::getErr,
+                PublishBulkLoadResponse::getHintMsg);
+    }
+
     CompletableFuture<PublishBulkLoadResponse> sendPublish(List<String> apps) {
         return calls.callOnce(
                 "publish bulk load of " + String.join(",", apps),

@@ -22,6 +22,7 @@ import java.util.TreeMap;
  * @param status the app's load status; {@code BLS_INVALID} if there was no load
  * @param hint a human-readable message from the server; may be empty
  * @param details the hint in structured form; empty if the server sent none
+ * @param loadId the id of the load; 0 if there was no load, or the server does not report ids
  */
 public record LoadStatus(
         String app,
@@ -31,7 +32,20 @@ public record LoadStatus(
         int maxReplicaCount,
         List<Partition> partitions,
         String hint,
-        Optional<Details> details) {
+        Optional<Details> details,
+        long loadId) {
+    /** Creates a status without a load id. */
+    public LoadStatus(
+            String app,
+            ErrorCode error,
+            boolean loading,
+            BulkLoadStatus status,
+            int maxReplicaCount,
+            List<Partition> partitions,
+            String hint,
+            Optional<Details> details) {
+        this(app, error, loading, status, maxReplicaCount, partitions, hint, details, 0);
+    }
 
     /** Creates a status without details. */
     public LoadStatus(
@@ -157,7 +171,8 @@ public record LoadStatus(
                 reply.getMaxReplicaCount(),
                 List.copyOf(partitions),
                 reply.isSetHintMsg() ? reply.getHintMsg() : "",
-                Optional.ofNullable(reply.getDetails()).map(LoadStatus::detailsOf));
+                Optional.ofNullable(reply.getDetails()).map(LoadStatus::detailsOf),
+                reply.getLoadId());
     }
 
     private static Details detailsOf(LoadDetails details) {

@@ -10,6 +10,7 @@ import dev.sluice.wire.admin.QueryManualCompactRequest;
 import dev.sluice.wire.admin.QueryManualCompactResponse;
 import dev.sluice.wire.admin.StartBackupAppResponse;
 import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
@@ -51,11 +52,18 @@ public final class OperationTracker {
                 new OperationId(source.app(), reply.getAppId(), reply.getLoadId()), reply.isSizeGuarded());
     }
 
-    /** Approves held loads, and returns them. */
-    public List<OperationId> publishLoads(List<String> apps) {
-        return await(admin.sendPublish(apps)).getLoads().stream()
-                .map(load -> new OperationId(load.getAppName(), load.getAppId(), load.getLoadId()))
-                .toList();
+    /** Loads that are approved or published. The note is empty unless they were published before. */
+    public record Approval(List<OperationId> loads, String note) {}
+
+    /** Approves held loads: those with the given ids, one for each app, or without ids whichever the apps have. */
+    public Approval publishLoads(List<String> apps, List<Long> loadIds) {
+        PublishBulkLoadResponse reply =
+                await(loadIds.isEmpty() ? admin.sendPublish(apps) : admin.sendPublish(apps, loadIds));
+        return new Approval(
+                reply.getLoads().stream()
+                        .map(load -> new OperationId(load.getAppName(), load.getAppId(), load.getLoadId()))
+                        .toList(),
+                reply.getHintMsg());
     }
 
     /** A rollback is followed as a load. */

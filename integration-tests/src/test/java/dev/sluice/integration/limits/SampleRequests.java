@@ -250,6 +250,7 @@ final class SampleRequests {
         meta(AdminRpcs.QUERY_BULK_LOAD_STATUS, new QueryBulkLoadRequest(app));
         meta(AdminRpcs.QUERY_LOAD_HISTORY, new QueryBulkLoadRequest(app));
         meta(AdminRpcs.PUBLISH_BULK_LOAD, new PublishBulkLoadRequest(List.of(app)));
+        meta(AdminRpcs.PUBLISH_BULK_LOAD_BY_ID, new PublishBulkLoadRequest(List.of(app)).setLoadIds(List.of(1L)));
         meta(AdminRpcs.CLEAR_BULK_LOAD, new ClearBulkLoadStateRequest(app));
         meta(AdminRpcs.QUERY_LOAD_TARGET, new QueryLoadTargetRequest(app).setPlace(place));
         meta(AdminRpcs.MARK_EPOCH, new MarkEpochRequest(List.of(app)));

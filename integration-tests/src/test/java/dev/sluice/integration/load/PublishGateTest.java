@@ -109,6 +109,70 @@ final class PublishGateTest {
         assertThat(load(1, "users", 4, "-m replace --min-size 50 --hold -w")).contains("of the 10 rows");
     }
 
+    @Test
+    void aPublishThatNamesItsLoadsCanBeRetried() throws Exception {
+        cluster.create("left", 1);
+        cluster.create("right", 1);
+        String started = load(0, "left", 10, "-m replace --hold -w");
+        long left = newestId("left");
+        assertThat(started).contains("load id " + left, "-a left --load-id " + left);
+        assertThat(shell(0, "query_bulk_load_status -a left -j")).containsPattern("\"load_id\": \"?" + left);
+        assertThat(load(0, "right", 20, "--hold -j")).contains("\"load_id\": " + newestId("right"));
+        long right = newestId("right");
+        String publish = "publish_bulk_load -a left,right --load-id " + left + "," + right;
+
+        assertThat(shell(1, "publish_bulk_load -a left,right --load-id " + left))
+                .contains("one load id for each app");
+        assertThat(shell(1, "publish_bulk_load -a left,right --load-id " + left + "," + left))
+                .contains("app 'right' has no load " + left, "published nothing");
+        assertThat(first("left")).isNull();
+        shell(0, publish);
+        assertThat(shell(0, publish)).contains("is already published");
+
+        admin.clearBulkLoad("right");
+        shell(0, "rollback_bulk_load -a left -g 0 -w");
+        long rollback = newestId("left");
+        load(0, "left", 40, "-m replace --hold -w");
+        long later = newestId("left");
+        cluster.restartAll();
+        assertThat(shell(0, publish)).contains("rollback " + rollback + " has changed the app since");
+        assertThat(shell(1, "publish_bulk_load -a left,right --load-id " + later + "," + right))
+                .contains("is already published", "at one epoch");
+        var unused = cluster.awaitStatus("left", LoadStatus::isHeld);
+        assertThat(first("left")).isNull();
+        assertThat(first("right")).isEqualTo("20-0");
+    }
+
+    @Test
+    void aPublishThatNamesAnEndedLoadLeavesTheNextOneHeld() throws Exception {
+        cluster.create("named", 1);
+        load(0, "named", 10, "-m replace -w");
+        load(1, "named", 1, "-m replace --min-size 50 --hold");
+        long failed = newestId("named");
+        load(0, "named", 20, "-m replace --hold -w");
+        long canceled = newestId("named");
+        shell(0, "cancel_bulk_load -a named");
+        cluster.awaitEnd("named", BulkLoadStatus.BLS_CANCELED);
+        load(0, "named", 30, "-m replace --hold -w");
+
+        assertThat(shell(1, "publish_bulk_load -a named --load-id " + failed)).contains("failed: the size guard");
+        assertThat(shell(1, "publish_bulk_load -a named --load-id " + canceled))
+                .contains("canceled by an operator", "load " + newestId("named") + " is held");
+        assertThat(shell(1, "publish_bulk_load -a named --load-id 0")).contains("has no load 0");
+
+        assertThat(admin.queryBulkLoad("named").isHeld()).isTrue();
+        assertThat(first("named")).isEqualTo("10-0");
+        Map<String, Long> held = Map.of("named", admin.queryBulkLoad("named").loadId());
+        admin.publishBulkLoadById(held);
+        admin.publishBulkLoadById(held);
+        cluster.awaitEnd("named", BulkLoadStatus.BLS_SUCCEED);
+        assertThat(first("named")).isEqualTo("30-0");
+    }
+
+    private long newestId(String app) {
+        return admin.loadHistory(app).get(0).loadId();
+    }
+
     private static @Nullable String first(String app) throws Exception {
         return cluster.get(app, LoadCluster.key(0));
     }

@@ -31,14 +31,10 @@ final class HoldRules {
 
     /** The loads of the named apps, if all of them can be approved together. Repeating an approval is allowed. */
     static List<AppLoad> requireApprovable(MetaState state, List<String> names) throws Refusal {
-        if (names.isEmpty() || names.size() > APPS_MAX) {
-            throw new Refusal(
-                    ErrorCode.ERR_INVALID_PARAMETERS, "expected 1 to " + APPS_MAX + " apps, found " + names.size());
-        }
+        requireAppCount(names);
         List<AppLoad> loads = new ArrayList<>();
         for (String name : names.stream().distinct().toList()) {
-            App app = state.findApp(name)
-                    .orElseThrow(() -> refusal(ErrorCode.ERR_APP_NOT_EXIST, "app '" + name + "' does not exist"));
+            App app = requireApp(state, name);
             AppLoad load = state.loads().find(app.id()).orElse(null);
             if (load == null || !load.isHolding()) {
                 throw refusal(
@@ -68,7 +64,19 @@ final class HoldRules {
         return loads;
     }
 
-    private static Refusal refusal(ErrorCode code, String why) {
+    static void requireAppCount(List<String> names) throws Refusal {
+        if (names.isEmpty() || names.size() > APPS_MAX) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS, "expected 1 to " + APPS_MAX + " apps, found " + names.size());
+        }
+    }
+
+    static App requireApp(MetaState state, String name) throws Refusal {
+        return state.findApp(name)
+                .orElseThrow(() -> refusal(ErrorCode.ERR_APP_NOT_EXIST, "app '" + name + "' does not exist"));
+    }
+
+    static Refusal refusal(ErrorCode code, String why) {
         return new Refusal(code, why + "; this request published nothing");
     }
 
@@ -154,6 +162,7 @@ final class HoldRules {
     private static String describeHeld(MetaState state, AppLoad load) {
         Hold hold = load.holdOrNew();
         return "held: the rows are staged, and invisible until publish_bulk_load -a " + names(state, List.of(load))
+                + " --load-id " + load.loadId()
                 + (hold.approval().isEmpty()
                         ? ""
                         : "; an earlier publish is void, because another of its loads failed or was canceled")

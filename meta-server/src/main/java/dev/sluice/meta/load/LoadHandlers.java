@@ -82,6 +82,7 @@ public final class LoadHandlers {
         gate.runAsyncFor(AdminRpcs.START_BULK_LOAD, this::start, error -> started(error, ""))
                 .runAsyncFor(AdminRpcs.START_CONDITIONAL_BULK_LOAD, this::start, error -> started(error, ""))
                 .write(AdminRpcs.PUBLISH_BULK_LOAD, this::publish, error -> published(error, ""))
+                .write(AdminRpcs.PUBLISH_BULK_LOAD_BY_ID, this::publish, error -> published(error, ""))
                 .write(AdminRpcs.CONTROL_BULK_LOAD, this::control, error -> controlled(error, ""))
                 .readOnLoop(AdminRpcs.QUERY_BULK_LOAD_STATUS, this::query, LoadHandlers::queryError)
                 .read(
@@ -223,6 +224,13 @@ public final class LoadHandlers {
     private Command<PublishBulkLoadResponse> publish(PublishBulkLoadRequest request) {
         return (state, wallMs) -> {
             try {
+                if (request.isSetLoadIds()) {
+                    NamedLoads named = NamedLoads.require(state, request.getAppNames(), request.getLoadIds());
+                    if (named.arePublished()) {
+                        return Decision.reply(
+                                published(ErrorCode.ERR_OK, named.describe()).setLoads(named.ids()));
+                    }
+                }
                 List<AppLoad> loads = HoldRules.requireApprovable(state, request.getAppNames());
                 PublishBulkLoadResponse reply = published(ErrorCode.ERR_OK, "");
                 for (AppLoad load : loads) {

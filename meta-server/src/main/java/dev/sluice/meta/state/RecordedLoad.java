@@ -64,7 +64,7 @@ public record RecordedLoad(
         return new RecordedLoad(loadId, origin, source, mode, rollbackTo, size, result, atMs);
     }
 
-    boolean hasSucceeded() {
+    public boolean hasSucceeded() {
         return result != null && result.status() == BulkLoadStatus.BLS_SUCCEED;
     }
 
