@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /** The published releases, whose code is built from their commits on first use and cached by {@code released/build}. */
 enum Release {
     B53E901("b53e90177ccb030fe410cd55f1370f6ac6ac5bb3", 1),
-    F98A38C5("f98a38c5ac70b24d320aa69484de74fde1703922", 6);
+    F98A38C5("f98a38c5ac70b24d320aa69484de74fde1703922", 6),
+    D74D3A3A("d74d3a3a997407b22439f4bbcfcf375b6606ef5a", 7);
 
     private static final int EXIT_NO_HISTORY = 3;
     private static final long BUILD_MINUTES_MAX = 20;

@@ -16,6 +16,7 @@ import dev.sluice.client.AdminClient;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
+import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
@@ -34,6 +35,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -135,6 +137,9 @@ final class UpgradeTest {
             if (release.format() >= 6) {
                 markAndCheckpoint();
             }
+            if (release.format() >= 7) {
+                keepNewerWrites();
+            }
             assertThat(writtenFormat()).isEqualTo(release.format());
             throttle(SLOW_BYTES_PER_SECOND);
             admin.controlBulkLoad(APP, BulkLoadControlType.BLC_RESTART);
@@ -193,6 +198,29 @@ final class UpgradeTest {
                         .until(() -> admin.checkpoints().query("saved").orElseThrow(), CheckpointStatus::isEnded))
                 .returns("", CheckpointStatus::failure)
                 .returns(awaitEqualReplicas(appId).rows(), CheckpointStatus::rows);
+    }
+
+    /** Members of both releases must keep the same writes in a held load and in its rollback. */
+    private void keepNewerWrites() throws Exception {
+        Instant asOf = Instant.now();
+        int appId = create("kept", Map.of("replica.keep_writes_seconds", "3600"));
+        Table table = client.table("kept");
+        LoadSource source = buildFileSet("kept", LoadMode.REPLACE, SMALL_ROWS);
+        admin.startBulkLoad(source, LoadConditions.none().withAsOf(asOf).withHold());
+        await().atMost(PATIENCE).until(() -> admin.queryBulkLoad("kept").isHeld());
+        table.remove(bytes("load-0"), new byte[0]).join();
+        table.put(bytes("during the hold"), new byte[0], bytes("written")).join();
+        table.put(bytes("load-1"), new byte[0], bytes("written")).join();
+
+        admin.publishBulkLoad(List.of("kept"));
+        awaitSuccess("kept");
+        assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(SMALL_ROWS);
+        assertThat(table.get(bytes("load-1"), new byte[0]).join().orElseThrow()).isEqualTo(bytes("written"));
+
+        table.put(bytes("after the load"), new byte[0], bytes("written")).join();
+        admin.rollbackBulkLoadKeepingWrites("kept", 0);
+        awaitSuccess("kept");
+        assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(3);
     }
 
     /** Returns once every meta server has that many images. */
