@@ -44,6 +44,7 @@ struct PublishMutation {
     4: required string manifestDigest;  // of this partition's manifest; of a rollback: the generation's id
     5: optional i64 timeMs;             // since format 7, for mode behind: when existing rows count as expired; unset: the epoch
     6: optional bool restore;           // for mode replace: the replaced generation was never served; older servers ignore it
+    7: optional bool tracksPeriods;     // since format 8: replicas track which generations have which writes from here on
 }
 
 // The wanted state of a partition's write history. Times are in milliseconds since 1970.
@@ -52,6 +53,7 @@ struct HistoryMutation {
     2: i64 trimBeforeMs;
     3: i64 pinLoadId;                   // the load whose publish keeps the writes since pinFromMs; 0: none
     4: i64 pinFromMs;
+    5: optional bool tracksPeriods;     // as in PublishMutation
 }
 
 // Exactly one of rows, publish and kind is set; none: a mutation that changes nothing.

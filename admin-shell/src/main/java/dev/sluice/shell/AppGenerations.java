@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The generations that an app's primaries retain.
@@ -30,7 +31,22 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
      * @param replacedBy id of the load or rollback that last replaced it; 0 if it is current or the id was not recorded
      * @param empty true if the generation is not current and is known to hold no rows
      */
-    record Generation(boolean current, long writes, long replacedBy, boolean empty) {}
+    record Generation(boolean current, long writes, long replacedBy, boolean empty, Lacks lacks) {}
+
+    /**
+     * What a generation lacks of the current one, and a rollback to it would hide.
+     *
+     * @param mergedRows rows and deletes that loads have merged
+     * @param canKeepWrites true if a rollback is known to be able to keep the writes
+     */
+    record Lacks(long writes, long mergedRows, boolean canKeepWrites) {
+        static final Lacks NOTHING = new Lacks(0, 0, true);
+
+        private Lacks plus(Lacks other) {
+            return new Lacks(
+                    writes + other.writes, mergedRows + other.mergedRows, canKeepWrites && other.canKeepWrites);
+        }
+    }
 
     /** Queries every primary. Throws {@link ShellFailure} if a partition has no primary or a reply is unusable. */
     static AppGenerations query(AdminClient admin, String app) {
@@ -54,7 +70,8 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
                                         each.path("current").asBoolean(),
                                         each.path("writes").asLong(),
                                         each.path("replaced_by").asLong(),
-                                        each.path("empty").asBoolean()));
+                                        each.path("empty").asBoolean(),
+                                        lacks(each, replica.path("generations"))));
                     }
                 }
             }
@@ -65,6 +82,17 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
             found.put(index, kept);
         }
         return new AppGenerations(app, found);
+    }
+
+    /** Servers before format version 8 report only the rows since the last switch, as writes of the current generation. */
+    private static Lacks lacks(JsonNode generation, JsonNode all) {
+        long sinceSwitch = generation.path("current").asBoolean()
+                ? 0
+                : all.findValues("writes").stream().mapToLong(JsonNode::asLong).sum();
+        return new Lacks(
+                generation.path("lacks_writes").asLong(sinceSwitch),
+                generation.path("lacks_merged_rows").asLong(),
+                generation.path("can_keep_writes").asBoolean());
     }
 
     private static JsonNode query(AdminClient admin, HostPort server, int appId) {
@@ -109,7 +137,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         return last.getKey();
     }
 
-    private boolean isEmptyEverywhere(long id) {
+    boolean isEmptyEverywhere(long id) {
         return partitions.values().stream()
                 .map(kept -> kept.get(id))
                 .allMatch(generation -> generation == null || generation.empty());
@@ -128,13 +156,12 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         }
     }
 
-    /** Returns how many rows written to the current generations would be hidden by a rollback to generation {@code id}. */
-    long writesHiddenBy(long id) {
+    /** Sums up what the generation lacks in all partitions. */
+    Lacks lacksOf(long id) {
         return partitions.values().stream()
-                .flatMap(kept -> kept.entrySet().stream())
-                .filter(each -> each.getValue().current() && each.getKey() != id)
-                .mapToLong(each -> each.getValue().writes())
-                .sum();
+                .flatMap(kept -> Stream.ofNullable(kept.get(id)))
+                .map(Generation::lacks)
+                .reduce(Lacks.NOTHING, Lacks::plus);
     }
 
     private TreeSet<Long> retainedByAllPartitions() {

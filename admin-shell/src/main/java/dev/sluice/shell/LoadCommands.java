@@ -413,8 +413,16 @@ final class LoadCommands {
 
         @Override
         public Integer call() {
-            TextTable table =
-                    TextTable.columns("generations", "pidx", "generation", "current", "writes_since", "replaced_by");
+            TextTable table = TextTable.columns(
+                    "generations",
+                    "pidx",
+                    "generation",
+                    "current",
+                    "writes_since",
+                    "replaced_by",
+                    "lacks_writes",
+                    "lacks_merged",
+                    "empty");
             AppGenerations.query(session.admin(), app.require())
                     .partitions()
                     .forEach((index, kept) -> kept.forEach((id, generation) -> table.add(
@@ -422,7 +430,10 @@ final class LoadCommands {
                             id,
                             generation.current(),
                             generation.current() ? generation.writes() : "-",
-                            generation.replacedBy() == 0 ? "-" : generation.replacedBy())));
+                            generation.replacedBy() == 0 ? "-" : generation.replacedBy(),
+                            generation.current() ? "-" : generation.lacks().writes(),
+                            generation.current() ? "-" : generation.lacks().mergedRows(),
+                            generation.current() ? "-" : generation.empty())));
             session.print(json, table);
             return Shell.DONE;
         }
@@ -432,8 +443,8 @@ final class LoadCommands {
             name = "rollback_bulk_load",
             description = {
                 "Rolls an app back to a generation that a load of mode replace superseded.",
-                "All partitions switch, or none. Without --keep-writes, later writes are hidden,",
-                "not deleted: the current generation is retained, and another rollback returns to it."
+                "All partitions switch, or none. Only --hide-writes hides later writes or merged rows.",
+                "They are not deleted: the current generation is retained, and another rollback returns to it."
             })
     private static final class Rollback extends SessionCommand {
         @Mixin
@@ -447,7 +458,8 @@ final class LoadCommands {
 
         @Option(
                 names = "--hide-writes",
-                description = "Roll back even if this hides rows written since the generation switch.")
+                description =
+                        "Roll back even if this hides client writes or merged rows that the target generation lacks.")
         private boolean hideWrites;
 
         @Option(
@@ -473,22 +485,46 @@ final class LoadCommands {
             AppGenerations kept = AppGenerations.query(session.admin(), name);
             long target = generation == null ? kept.previous() : generation;
             kept.requireKept(target);
-            long hidden = keepWrites ? 0 : kept.writesHiddenBy(target);
-            if (hidden > 0 && !hideWrites) {
-                throw new ShellFailure("rolling app '" + name + "' back to generation " + target + " would hide "
-                        + CountFormat.of(hidden, "row")
-                        + " written since the switch; use --hide-writes to proceed (hidden rows are retained in their "
-                        + "generation), or --keep-writes");
+            AppGenerations.Lacks lacks = kept.lacksOf(target);
+            requireConsent(name, target, lacks);
+            long hidden = hideWrites ? lacks.writes() + lacks.mergedRows() : 0;
+            boolean empties = kept.isEmptyEverywhere(target);
+            String emptiness = (keepWrites ? "only the kept client writes" : "no rows")
+                    + "; another rollback returns to the loaded rows";
+            if (empties) {
+                session.warn("generation " + target + " is empty, so app '" + name + "' will have " + emptiness);
             }
-            String started = "rollback to generation " + target + " started"
-                    + (hidden > 0 ? ", hiding " + CountFormat.of(hidden, "row") : "");
-            return start(
+            // Where it can, a rollback without a flag also keeps the writes that arrive after the check.
+            boolean keeps = keepWrites || (!hideWrites && lacks.canKeepWrites());
+            int code = start(
                     session,
                     json,
                     "rollback",
-                    () -> session.tracker().startRollback(name, target, keepWrites),
-                    started,
+                    () -> session.tracker().startRollback(name, target, keeps),
+                    "rollback to generation " + target + " started"
+                            + (hidden > 0 ? ", hiding " + CountFormat.of(hidden, "row") : "")
+                            + (empties ? "; that generation is empty" : ""),
                     watch);
+            if (empties && watch && code == Shell.DONE) {
+                session.warn("app '" + name + "' now has " + emptiness);
+            }
+            return code;
+        }
+
+        private void requireConsent(String name, long target, AppGenerations.Lacks lacks) {
+            String wouldHide = "rolling app '" + name + "' back to generation " + target + " would hide ";
+            String written = CountFormat.of(lacks.writes(), "row") + " written since the switch";
+            String proceed = "; use --hide-writes to proceed (hidden rows are retained in their generation)";
+            if (lacks.mergedRows() > 0 && !hideWrites) {
+                throw new ShellFailure(wouldHide + CountFormat.of(lacks.mergedRows(), "merged row")
+                        + " (including deletes), which no rollback can keep"
+                        + (lacks.writes() > 0 && !keepWrites ? ", and " + written : "") + proceed
+                        + ", or load the earlier set again with --as-of; then repeat the merges");
+            }
+            if (lacks.writes() > 0 && !hideWrites && !keepWrites) {
+                throw new ShellFailure(
+                        wouldHide + written + proceed + (lacks.canKeepWrites() ? ", or --keep-writes" : ""));
+            }
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.shell.AppGenerations.Generation;
+import dev.sluice.shell.AppGenerations.Lacks;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -11,9 +12,9 @@ import org.junit.jupiter.api.Test;
 
 /** Which generation a rollback chooses when none is named. */
 final class AppGenerationsTest {
-    private static final Generation CURRENT = new Generation(true, 0, 0, false);
+    private static final Generation CURRENT = new Generation(true, 0, 0, false, Lacks.NOTHING);
     private static final Generation UNRECORDED = replacedBy(0);
-    private static final Generation UNRECORDED_EMPTY = new Generation(false, 0, 0, true);
+    private static final Generation UNRECORDED_EMPTY = new Generation(false, 0, 0, true, Lacks.NOTHING);
 
     @Test
     void previousIsLastServedGenerationRegardlessOfId() {
@@ -43,7 +44,7 @@ final class AppGenerationsTest {
     }
 
     private static Generation replacedBy(long loadId) {
-        return new Generation(false, 0, loadId, false);
+        return new Generation(false, 0, loadId, false, Lacks.NOTHING);
     }
 
     private static long previous(Map<Long, Generation> first, Map<Long, Generation> second) {

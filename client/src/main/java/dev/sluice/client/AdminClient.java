@@ -284,7 +284,8 @@ public final class AdminClient {
 
     /**
      * Atomically rolls all partitions back to a generation that a load of mode replace superseded. A rollback runs as a load without files:
-     * this method returns once it has started; poll {@link #queryBulkLoad} for progress.
+     * this method returns once it has started; poll {@link #queryBulkLoad} for progress. Like the shell's {@code --hide-writes}, it hides the
+     * writes and merged rows that the generation lacks.
      *
      * @param generation the id of the load that created the generation; 0 for the app's initial generation
      */

@@ -725,7 +725,8 @@ public final class AsyncAdminClient {
 
     /**
      * Atomically rolls all partitions back to a generation that a load of mode replace superseded. A rollback runs as a load without files:
-     * the future completes once it has started; poll {@link #queryBulkLoad} for progress.
+     * the future completes once it has started; poll {@link #queryBulkLoad} for progress. Like the shell's {@code --hide-writes}, it hides the
+     * writes and merged rows that the generation lacks.
      *
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_BUSY} if a load is in progress.
      *
@@ -737,7 +738,8 @@ public final class AsyncAdminClient {
 
     /**
      * Like {@link #rollbackBulkLoad}, but client writes and deletes stay visible. The app needs the env {@code
-     * replica.keep_writes_seconds}. The rollback fails with {@code ERR_INVALID_STATE} if the write history does not reach back far enough.
+     * replica.keep_writes_seconds}. The rollback fails with {@code ERR_INVALID_STATE} if the write history cannot tell which
+     * writes the generation lacks, or if it would hide merged rows.
      */
     public CompletableFuture<Void> rollbackBulkLoadKeepingWrites(String app, long generation) {
         return sendRollback(app, generation, true).thenAccept(reply -> {});

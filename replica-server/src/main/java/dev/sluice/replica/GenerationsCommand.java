@@ -6,13 +6,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.Engine.GenerationInfo;
+import dev.sluice.replica.engine.RollbackCheck;
 import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
 /**
- * {@code replica.generations APP_ID}: lists the generations kept by each of an app's replicas on this server, and the number of rows
- * written since the last generation switch.
+ * {@code replica.generations APP_ID}: lists the generations kept by each of an app's replicas on this server, the number of rows
+ * written since the last generation switch, and what a rollback to each generation would hide.
  */
 record GenerationsCommand(Replicas replicas) {
     static final String NAME = "replica.generations";
@@ -38,12 +39,16 @@ record GenerationsCommand(Replicas replicas) {
                 ServingOrder order = engine.servingOrder();
                 for (GenerationInfo each : generations) {
                     if (order.wasServed(each.id())) {
+                        RollbackCheck rollback = RollbackCheck.of(engine, each.id());
                         kept.addObject()
                                 .put("id", each.id())
                                 .put("current", each.isCurrent())
                                 .put("writes", each.writes())
                                 .put("replaced_by", order.replacedBy(each.id()))
-                                .put("empty", engine.isEmptyGeneration(each.id()));
+                                .put("empty", engine.isEmptyGeneration(each.id()))
+                                .put("lacks_writes", rollback.writes())
+                                .put("lacks_merged_rows", rollback.mergedRows())
+                                .put("can_keep_writes", rollback.refusal() == null);
                     }
                 }
             }

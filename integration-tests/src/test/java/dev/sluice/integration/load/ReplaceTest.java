@@ -231,6 +231,82 @@ final class ReplaceTest {
         assertThat(cluster.rowsThatAllReplicasAgreeOn(app, PARTITIONS)).isEqualTo(ROWS - 1);
     }
 
+    /** B.31: two feeds that were exported at different times. */
+    @Test
+    void b31AMergeChangesNoKeyOutsideItsSet() throws Exception {
+        cluster.create(app, 1, Map.of(KEEP_WRITES, "3600"));
+        Instant early = awaitNextInstant();
+        cluster.put(app, LoadCluster.key(1), "written");
+        cluster.put(app, LoadCluster.key(2), "written");
+        loadAsOf("merge", awaitNextInstant(), "corrected-", 3);
+
+        loadAsOf("merge", early, "earlier-", 2);
+
+        assertThat(firstValues()).containsExactly("earlier-0", "corrected-1", "corrected-2", null, null, null);
+    }
+
+    /** B.31: a generation remembers which writes it lacks, across rollbacks. */
+    @Test
+    void b31WritesSurviveARollbackAfterTheyWereHiddenAndShownAgain() throws Exception {
+        cluster.create(app, 1, Map.of(KEEP_WRITES, "3600"));
+        loadAsOf("replace", awaitNextInstant(), "old-", 3);
+        loadAsOf("replace", awaitNextInstant(), "new-", 3);
+        cluster.put(app, LoadCluster.key(1), "written");
+        cluster.delete(app, LoadCluster.key(2));
+        assertThat(rollBack("--hide-writes").code()).isZero();
+        assertThat(rollBack("").code()).isZero();
+
+        assertThat(rollBack("").err()).contains("would hide 2 rows written", "--keep-writes");
+        assertThat(rollBack("--keep-writes").code()).isZero();
+
+        assertThat(firstValues()).containsExactly("old-0", "written", null, null, null, null);
+    }
+
+    /** B.31: merged rows are counted separately, and neither the shell nor the API keeps writes at their cost. */
+    @Test
+    void b31OnlyHideWritesHidesMergedRows() throws Exception {
+        cluster.create(app, 1, Map.of(KEEP_WRITES, "3600"));
+        loadAsOf("replace", awaitNextInstant(), "old-", 1);
+        loadAsOf("replace", awaitNextInstant(), "new-", 1);
+        loadAsOf("merge", awaitNextInstant(), "merged-", 3);
+        cluster.put(app, "own", "written");
+
+        assertThat(rollBack("").err())
+                .contains("3 merged rows", "1 row written")
+                .doesNotContain("--keep-writes");
+        assertThat(rollBack("--keep-writes").err()).contains("3 merged rows");
+        AdminClient admin = cluster.client().admin();
+        admin.rollbackBulkLoadKeepingWrites(app, admin.loadHistory(app).get(2).loadId());
+        assertThat(cluster.awaitEnd(app, BulkLoadStatus.BLS_FAILED).hint()).contains("were merged");
+        assertThat(cluster.get(app, LoadCluster.key(2))).isEqualTo("merged-2");
+
+        assertThat(rollBack("--hide-writes").out()).contains("hiding 4 rows");
+        assertThat(rollBack("").code()).isZero();
+        assertThat(rollBack("--keep-writes").err()).contains("3 merged rows");
+    }
+
+    @Test
+    void aRollbackOfTheFirstLoadSaysThatItEmptiesTheApp() throws Exception {
+        cluster.create(app, PARTITIONS);
+        load("new-", 10, LoadMode.REPLACE);
+
+        Result back = rollBack("");
+
+        assertThat(back.code()).as(back.err()).isZero();
+        assertThat(back.err()).containsSubsequence("generation 0 is empty", "will have no rows", "now has no rows");
+        assertThat(rollBack("").err()).doesNotContain("no rows");
+    }
+
+    private Result rollBack(String flag) {
+        return shell("rollback_bulk_load --watch -a " + app + " " + flag);
+    }
+
+    private void loadAsOf(String mode, Instant asOf, String prefix, int rows) throws Exception {
+        cluster.buildSet(app, 1, rows, prefix);
+        Result loaded = startAsOf(mode + " --watch", asOf.toString());
+        assertThat(loaded.code()).as(loaded.out() + loaded.err()).isZero();
+    }
+
     /** B.30: a load or rollback that cannot keep the writes changes nothing. */
     @Test
     void b30AHistoryThatIsTooShortIsRefused() throws Exception {

@@ -1,5 +1,6 @@
 package dev.sluice.integration.model;
 
+import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,28 +22,42 @@ final class AppModel {
             this(new TreeMap<>(rows), new HashSet<>());
         }
 
-        Contents copy() {
-            return new Contents(new TreeMap<>(rows), new HashSet<>(deleted));
+        private Map<String, @Nullable String> states() {
+            Map<String, @Nullable String> states = new TreeMap<>();
+            deleted.forEach(key -> states.put(key, null));
+            states.putAll(rows);
+            return states;
         }
     }
 
     private final int keptMax;
-    private final NewerWrites newer = new NewerWrites();
+    private final NewerDataOracle<String> oracle = new NewerDataOracle<>();
+
     /** The current generation, followed by the kept ones, most recently served first. */
-    private final List<Contents> generations = new ArrayList<>();
+    private final List<Long> generations = new ArrayList<>();
+
+    /** Counts events. */
+    private long clock;
+
+    /** True if the last load was a replace, so that a rollback is the ordinary case. */
+    private boolean isJustReplaced;
 
     /** A new app, or a restored one: an app checkpoint holds no kept generations. */
     AppModel(int keptMax, Contents contents) {
         this.keptMax = keptMax;
-        generations.add(contents.copy());
+        load(LoadMode.REPLACE, contents);
     }
 
     Contents checkpoint() {
-        return current().copy();
+        Set<String> deleted = new HashSet<>(oracle.states().keySet());
+        deleted.removeAll(rows().keySet());
+        return new Contents(rows(), deleted);
     }
 
     Map<String, String> rows() {
-        return new TreeMap<>(current().rows());
+        Map<String, String> rows = new TreeMap<>();
+        oracle.states().forEach((key, value) -> rows.compute(key, (same, none) -> value));
+        return rows;
     }
 
     int keptCount() {
@@ -50,73 +65,60 @@ final class AppModel {
     }
 
     void put(String key, String value) {
-        newer.onWrite(key, value);
-        set(key, value);
+        oracle.write(key, value, now());
     }
 
     void delete(String key) {
-        newer.onWrite(key, null);
-        set(key, null);
-    }
-
-    private void set(String key, @Nullable String value) {
-        if (value == null) {
-            current().rows().remove(key);
-            current().deleted().add(key);
-        } else {
-            current().rows().put(key, value);
-        }
+        oracle.write(key, null, now());
     }
 
     /** The model's time, for {@link #loadAsOf}. */
     long now() {
-        return newer.tick();
+        return ++clock;
     }
 
     void load(LoadMode mode, Contents loaded) {
-        loadAsOf(mode, loaded, Set.of(), NewerWrites.NONE);
+        loadAsOf(mode, loaded, Set.of(), NewerDataOracle.NO_TIME);
     }
 
-    /** Like the rows of a set, its deletes lose to existing rows in mode {@code behind}. */
+    /** Only mode {@code replace} takes the deleted keys of a checkpoint. Every mode takes the deletes of a set. */
     void loadAsOf(LoadMode mode, Contents loaded, Set<String> deletes, long time) {
-        Contents before = current();
-        loadRows(mode, loaded);
-        for (String key : deletes) {
-            if (mode != LoadMode.BEHIND || !current().rows().containsKey(key)) {
-                set(key, null);
-            }
-        }
-        newer.onPublish(before, current(), time, this::set);
-    }
-
-    /** Only mode {@code replace} takes the deleted keys of a checkpoint. */
-    private void loadRows(LoadMode mode, Contents loaded) {
+        Map<String, @Nullable String> set = mode == LoadMode.REPLACE ? loaded.states() : new TreeMap<>(loaded.rows());
+        deletes.forEach(key -> set.put(key, null));
         switch (mode) {
-            case MERGE -> current().rows().putAll(loaded.rows());
-            case BEHIND ->
-                loaded.rows().forEach((key, value) -> {
-                    if (!current().deleted().contains(key)) {
-                        current().rows().putIfAbsent(key, value);
-                    }
-                });
+            case MERGE -> oracle.merge(set, time);
+            case BEHIND -> oracle.mergeBehind(set, value -> false);
             case REPLACE -> {
-                generations.add(0, loaded.copy());
+                generations.add(0, now());
+                oracle.replace(generations.get(0), set, time);
                 if (keptCount() > keptMax) {
                     generations.remove(keptCount());
                 }
             }
             case ROLLBACK -> throw new IllegalArgumentException("a rollback loads no rows");
         }
+        isJustReplaced = mode == LoadMode.REPLACE;
     }
 
-    /** @param age 1 for the generation that was served before the current one */
+    /**
+     * True if that rollback would hide something, so that it must be refused without {@code --hide-writes}.
+     *
+     * @param age 1 for the generation that was served before the current one
+     */
+    boolean wouldHide(int age, boolean keepsWrites) {
+        long target = generations.get(age);
+        return !oracle.mergedRowsLackedBy(target).isEmpty()
+                || (!keepsWrites && !oracle.writesLackedBy(target).isEmpty());
+    }
+
+    /** True if that rollback must not be refused. */
+    boolean isOrdinary(int age, boolean keepsWrites) {
+        return age == 1 && isJustReplaced && !wouldHide(age, keepsWrites);
+    }
+
     void rollBack(int age, boolean keepsWrites) {
-        Contents before = current();
         generations.add(0, generations.remove(age));
-        newer.onPublish(before, current(), keepsWrites ? newer.lacksFrom(current()) : NewerWrites.NONE, this::set);
-    }
-
-    private Contents current() {
-        return generations.get(0);
+        oracle.rollBack(generations.get(0), keepsWrites);
+        isJustReplaced = false;
     }
 }

@@ -19,6 +19,7 @@ import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.integration.model.AppModel.Contents;
 import dev.sluice.integration.model.SequenceCluster.ShellResult;
+import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
@@ -231,7 +232,7 @@ final class Sequence {
             admin.startBulkLoad(source);
         }
         awaitLoad(BulkLoadStatus.BLS_SUCCEED);
-        model.loadAsOf(mode, export.contents(), export.deletes(), NewerWrites.NONE);
+        model.loadAsOf(mode, export.contents(), export.deletes(), NewerDataOracle.NO_TIME);
     }
 
     private record Export(LoadSource source, Contents contents, Set<String> deletes, String text) {}
@@ -320,15 +321,21 @@ final class Sequence {
 
     private void rollBack() {
         boolean keepsWrites = keepsWrites();
-        String option = keepsWrites ? "--keep-writes" : "--hide-writes";
+        boolean hidesWrites = !keepsWrites && conditions.nextBoolean();
+        String option = keepsWrites ? "--keep-writes" : hidesWrites ? "--hide-writes" : "";
         steps.add("roll back " + option);
         ShellResult result = cluster.shell("rollback_bulk_load " + option + " -a " + app);
         if (model.keptCount() == 0) {
             assertThat(result.code()).as(result.output()).isNotZero();
             assertThat(result.output()).contains("there is nothing to roll back to");
+        } else if (result.code() != 0) {
+            steps.add("  refused");
+            assertThat(hidesWrites || model.isOrdinary(1, keepsWrites))
+                    .as(result.output())
+                    .isFalse();
+            assertThat(result.output()).contains("would hide");
         } else {
-            assertThat(result.code()).as(result.output()).isZero();
-            awaitRollback(1, keepsWrites);
+            awaitRollback(1, keepsWrites, hidesWrites);
         }
     }
 
@@ -344,7 +351,7 @@ final class Sequence {
             } else {
                 admin.rollbackBulkLoad(app, generationIds.get(age));
             }
-            awaitRollback(age, keepsWrites);
+            awaitRollback(age, keepsWrites, !keepsWrites);
         } else {
             steps.add("roll back to a generation that is not kept");
             admin.rollbackBulkLoad(app, generationIds.contains(0L) ? 1 : 0);
@@ -352,8 +359,18 @@ final class Sequence {
         }
     }
 
-    private void awaitRollback(int age, boolean keepsWrites) {
+    private void awaitRollback(int age, boolean keepsWrites, boolean hidesWrites) {
+        LoadStatus end = eventually().until(() -> admin.queryBulkLoad(app), LoadStatus::isEnded);
+        if (keepsWrites && !model.isOrdinary(age, true) && end.status() == BulkLoadStatus.BLS_FAILED) {
+            steps.add("  refused");
+            assertThat(end.hint()).contains("--hide-writes");
+            awaitLoad(BulkLoadStatus.BLS_FAILED);
+            return;
+        }
         awaitLoad(BulkLoadStatus.BLS_SUCCEED);
+        assertThat(!hidesWrites && model.wouldHide(age, keepsWrites))
+                .as("hides data without consent")
+                .isFalse();
         model.rollBack(age, keepsWrites);
         generationIds.add(0, generationIds.remove(age));
     }

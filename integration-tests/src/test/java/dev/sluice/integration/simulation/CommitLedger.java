@@ -1,11 +1,14 @@
 package dev.sluice.integration.simulation;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -31,6 +34,9 @@ final class CommitLedger {
 
     /** The time of each decree that a write history has recorded, by partition. */
     private final Map<Gpid, TreeMap<Long, Long>> times = new TreeMap<>();
+
+    /** From when each publish has kept writes, by partition and decree. */
+    private final Map<Gpid, TreeMap<Long, Long>> asOfTimes = new TreeMap<>();
 
     /** One partition's committed mutations and the resulting rows. */
     private record Committed(TreeMap<Long, Entry> entries, NaiveReplay replay) {}
@@ -94,16 +100,56 @@ final class CommitLedger {
         }
     }
 
-    /** Returns the last write of each key before the decree, if it was recorded at or after that time. */
-    List<RowChange> writesSince(Gpid gpid, long fromMs, long beforeDecree) {
-        NavigableMap<byte[], RowChange> last = new TreeMap<>(Arrays::compareUnsigned);
+    /** Returns the states that the oracle expects of the client-written keys after a publish that keeps the writes since that time. */
+    List<RowChange> keptBy(Gpid gpid, Publish publish, long fromMs, long decree) {
+        Map<Long, Long> asOfByDecree = asOfTimes.computeIfAbsent(gpid, each -> new TreeMap<>());
+        asOfByDecree.put(decree, fromMs);
         Map<Long, Long> recorded = times.getOrDefault(gpid, new TreeMap<>());
-        committed(gpid).headMap(beforeDecree).forEach((decree, entry) -> {
-            if (recorded.getOrDefault(decree, 0L) >= fromMs) {
-                entry.rows().forEach(row -> last.put(row.key(), row));
+        NewerDataOracle<byte[]> oracle = new NewerDataOracle<>();
+        Set<String> written = new TreeSet<>();
+        Set<Long> published = new TreeSet<>();
+        committed(gpid).headMap(decree).forEach((at, entry) -> {
+            Publish earlier = entry.publish();
+            if (earlier == null) {
+                for (RowChange row : entry.rows()) {
+                    written.add(new String(row.key(), ISO_8859_1));
+                    oracle.write(new String(row.key(), ISO_8859_1), row.value(), recorded.getOrDefault(at, 0L));
+                }
+            } else if (published.add(earlier.loadId())) {
+                publish(oracle, earlier, asOfByDecree.get(at));
             }
         });
-        return List.copyOf(last.values());
+        publish(oracle, publish, fromMs);
+        List<RowChange> kept = new ArrayList<>();
+        oracle.states().forEach((key, value) -> {
+            if (written.contains(key)) {
+                kept.add(new RowChange(key.getBytes(ISO_8859_1), value));
+            }
+        });
+        return kept;
+    }
+
+    /** @param fromMs null if the publish keeps no writes */
+    private void publish(NewerDataOracle<byte[]> oracle, Publish publish, @Nullable Long fromMs) {
+        if (publish.mode() == LoadMode.ROLLBACK) {
+            if (fromMs != null
+                    && !oracle.mergedRowsLackedBy(publish.rollbackTo()).isEmpty()) {
+                throw new AssertionError(publish + " keeps writes, but hides merged rows");
+            }
+            oracle.rollBack(publish.rollbackTo(), fromMs != null);
+            return;
+        }
+        Map<String, byte @Nullable []> set = new TreeMap<>();
+        for (RowChange row : loads.apply(publish)) {
+            byte[] value = row.value();
+            set.put(new String(row.key(), ISO_8859_1), value == null || Tombstone.matches(value) ? null : value);
+        }
+        long asOf = fromMs == null ? NewerDataOracle.NO_TIME : fromMs;
+        switch (publish.mode()) {
+            case REPLACE -> oracle.replace(publish.loadId(), set, asOf);
+            case BEHIND -> oracle.mergeBehind(set, CommitLedger::hasExpired);
+            default -> oracle.merge(set, asOf);
+        }
     }
 
     long lastDecree(Gpid gpid) {

@@ -134,8 +134,8 @@ final class Invariants implements ObservedEngines.Observer {
     }
 
     @Override
-    public List<RowChange> writesSince(Gpid gpid, long fromMs, long beforeDecree) {
-        List<RowChange> kept = cluster.ledger().writesSince(gpid, fromMs, beforeDecree);
+    public List<RowChange> keptBy(Gpid gpid, Publish publish, long fromMs, long decree) {
+        List<RowChange> kept = cluster.ledger().keptBy(gpid, publish, fromMs, decree);
         cluster.world().count("writes kept by a publish", kept.size());
         return kept;
     }

@@ -48,7 +48,7 @@ final class LoadWorkload {
     /** The combinations of load modes that a run can use. */
     enum Modes {
         MERGE,
-        /** Replace loads and rollbacks. */
+        /** Replace loads and rollbacks; with a write history also merges. */
         REPLACE_AND_ROLL_BACK,
         /** Needs an app that allows ingest behind. Some sets are expired, and some keys overlap the workload's. */
         MERGE_AND_BEHIND
@@ -133,11 +133,13 @@ final class LoadWorkload {
                 keys.add(StoredKey.of(("loaded-" + i).getBytes(UTF_8), "sort".getBytes(UTF_8)));
             }
         }
-        LoadMode mode = switch (modes) {
+        LoadMode usual = switch (modes) {
             case MERGE -> LoadMode.MERGE;
             case REPLACE_AND_ROLL_BACK -> chance.oneIn(3) ? LoadMode.ROLLBACK : LoadMode.REPLACE;
             case MERGE_AND_BEHIND -> chance.oneIn(3) ? LoadMode.MERGE : LoadMode.BEHIND;
         };
+        boolean hasHistory = app.envs().containsKey(KeepWrites.ENV);
+        LoadMode mode = hasHistory && usual == LoadMode.REPLACE && keepChance.oneIn(3) ? LoadMode.MERGE : usual;
         int expiry = StoredValue.NEVER;
         if (modes == Modes.MERGE_AND_BEHIND) {
             expiry = chance.nextBoolean() ? EXPIRED : StoredValue.NEVER;
@@ -147,8 +149,8 @@ final class LoadWorkload {
                 }
             }
         }
-        boolean keepsWrites = app.envs().containsKey(KeepWrites.ENV) && mode != LoadMode.BEHIND && !keepChance.oneIn(4);
-        if (keepsWrites && modes == Modes.MERGE) {
+        boolean keepsWrites = hasHistory && mode != LoadMode.BEHIND && !keepChance.oneIn(4);
+        if (hasHistory && modes != Modes.MERGE_AND_BEHIND) {
             keys.add(Workload.key(keepChance.nextInt(Workload.TEXTS)));
         }
         // The engine rejects overlapping files in mode behind.

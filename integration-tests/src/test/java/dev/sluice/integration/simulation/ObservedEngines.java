@@ -8,6 +8,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.mutation.Change.HistoryMark;
@@ -29,8 +30,8 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         /** Called after an engine applies rows while it records them, with their time on the partition's clock. */
         default void onRecorded(Gpid gpid, long decree, long timeMs) {}
 
-        /** Returns the last write of each key before the decree, if it was recorded at or after that time. */
-        default List<RowChange> writesSince(Gpid gpid, long fromMs, long beforeDecree) {
+        /** Returns the expected states of the client-written keys after a publish that keeps the writes since that time. */
+        default List<RowChange> keptBy(Gpid gpid, Publish publish, long fromMs, long decree) {
             return List.of();
         }
 
@@ -77,6 +78,11 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         }
 
         @Override
+        public ServingPeriods servingPeriods() {
+            return engine.servingPeriods();
+        }
+
+        @Override
         public EngineDigest historyDigest() {
             return engine.historyDigest();
         }
@@ -95,7 +101,7 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
             boolean isNews = publish.epoch() > engine.epoch();
             WriteHistory history = engine.history();
             List<RowChange> kept = history.isPinnedFor(publish.loadId())
-                    ? observer.writesSince(gpid, history.pinFromMs(), decree)
+                    ? observer.keptBy(gpid, publish, history.pinFromMs(), decree)
                     : List.of();
             engine.publish(decree, timeMs, publish, stagedFiles);
             if (isNews) {

@@ -2,13 +2,13 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadOrder;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.RollbackCheck;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.storage.EngineSlot;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Makes a primary log the start, the trims, the pins and the end of the {@link WriteHistory}, as the app's env and its load require.
@@ -63,7 +63,8 @@ final class HistoryKeeper {
         }
         findMark(slot.engine().history()).ifPresent(mark -> {
             isProposed = true;
-            writes.mark(mark, (decree, error) -> {
+            boolean tracksPeriods = services.format().getAsInt() >= ServingPeriods.SINCE_FORMAT;
+            writes.mark(tracksPeriods ? mark.trackingPeriods() : mark, (decree, error) -> {
                 isProposed = false;
                 if (error.isOk()) {
                     onChanged.run();
@@ -87,9 +88,7 @@ final class HistoryKeeper {
         if (!history.isRecording()) {
             return keepMs > 0 ? HistoryPin.PENDING : HistoryPin.refused(KeepWrites.NOT_RECORDED);
         }
-        return findPinFromMs(history).isPresent()
-                ? HistoryPin.PENDING
-                : HistoryPin.refused(KeepWrites.describeShortHistory(order.keepFromMs(), history.sinceMs()));
+        return findRefusal(history).map(HistoryPin::refused).orElse(HistoryPin.PENDING);
     }
 
     /** True on a serving primary whose engine has every mark in its log. */
@@ -106,12 +105,13 @@ final class HistoryKeeper {
         if (!history.isRecording()) {
             return keepMs > 0 ? Optional.of(startMark()) : Optional.empty();
         }
-        OptionalLong fromMs = pinsForOrder() ? findPinFromMs(history) : OptionalLong.empty();
-        if (fromMs.isPresent()) {
+        if (pinsForOrder() && history.isPinnedFor(order.loadId())) {
             // Nothing is trimmed while the pin lasts, whatever happens to the env.
-            return history.isPinnedFor(order.loadId())
-                    ? Optional.empty()
-                    : Optional.of(new HistoryMark(true, 0, order.loadId(), fromMs.getAsLong()));
+            return Optional.empty();
+        }
+        if (pinsForOrder() && findRefusal(history).isEmpty()) {
+            long fromMs = order.isRollback() ? checkRollback().keepFromMs() : order.keepFromMs();
+            return Optional.of(new HistoryMark(true, 0, order.loadId(), fromMs));
         }
         if (keepMs == 0) {
             return Optional.of(new HistoryMark(false, 0, 0, 0));
@@ -129,18 +129,17 @@ final class HistoryKeeper {
         return new HistoryMark(true, isNew ? Math.max(1, services.agreedClock().writeTimeMs() - keepMs) : 0, 0, 0);
     }
 
-    /** From when the ordered load keeps writes; empty if the history does not reach back that far. */
-    private OptionalLong findPinFromMs(WriteHistory history) {
-        OptionalLong fromMs = order.isRollback() ? findRollbackFromMs(history) : OptionalLong.of(order.keepFromMs());
-        return fromMs.isPresent() && history.reaches(fromMs.getAsLong()) ? fromMs : OptionalLong.empty();
+    /** Why the ordered load cannot keep the writes; empty if it can. */
+    private Optional<String> findRefusal(WriteHistory history) {
+        if (order.isRollback()) {
+            return Optional.ofNullable(checkRollback().refusal());
+        }
+        return history.reaches(order.keepFromMs())
+                ? Optional.empty()
+                : Optional.of(KeepWrites.describeShortHistory(order.keepFromMs(), history.sinceMs()));
     }
 
-    private OptionalLong findRollbackFromMs(WriteHistory history) {
-        long target = Long.parseLong(order.manifestDigest());
-        boolean isCurrent = slot.engine().generations().stream()
-                .filter(Engine.GenerationInfo::isCurrent)
-                .anyMatch(each -> each.id() == target);
-        // The current generation lacks no write that it ever showed.
-        return isCurrent ? OptionalLong.of(Long.MAX_VALUE) : history.findRollbackFromMs(target);
+    private RollbackCheck checkRollback() {
+        return RollbackCheck.of(slot.engine(), Long.parseLong(order.manifestDigest()));
     }
 }

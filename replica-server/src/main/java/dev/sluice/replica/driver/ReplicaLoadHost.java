@@ -9,6 +9,7 @@ import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.rpc.Replies;
 import dev.sluice.wire.internal.GroupLoadReply;
@@ -168,8 +169,9 @@ record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirec
                                 pin.refusal(), "waiting until the write history is pinned")));
                 return;
             }
+            Publish stamped = withTime(isRestore() ? publish.asRestore() : publish);
             replica.publish(
-                    withTime(isRestore() ? publish.asRestore() : publish),
+                    services.format().getAsInt() >= ServingPeriods.SINCE_FORMAT ? stamped.trackingPeriods() : stamped,
                     (decree, error) -> done.accept(
                             decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId())));
         });

@@ -53,6 +53,9 @@ public interface Engine extends ReadableRows, AutoCloseable {
     /** The state of the write history, durable or not. */
     WriteHistory history();
 
+    /** The stored periods, as durable as the history. {@link ServingPeriods#of} adds the writes since they were stored. */
+    ServingPeriods servingPeriods();
+
     /** A digest of the write history, computed by a full scan. Replicas at the same decree have the same digest. */
     EngineDigest historyDigest();
 

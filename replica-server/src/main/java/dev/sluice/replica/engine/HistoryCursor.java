@@ -18,6 +18,7 @@ import org.rocksdb.Snapshot;
 /** Merges segments of the {@link HistoryStore} into the last write of each key, in key order. Holds one entry per segment. */
 final class HistoryCursor implements AutoCloseable {
     private final RocksDatabase database;
+    private final ServingPeriods periods;
     private final long fromMs;
     private final Snapshot snapshot;
     private final ReadOptions options;
@@ -39,15 +40,25 @@ final class HistoryCursor implements AutoCloseable {
         }
     }
 
-    /** Reads the writes at or after {@code fromMs}, in the segments that begin after one decree and at or before the other. */
-    HistoryCursor(RocksDatabase database, long fromMs, long afterDecree, long throughDecree) throws RocksDBException {
-        this(database, fromMs, afterDecree, throughDecree, new byte[0]);
+    /** Reads all writes at or after {@code fromMs}. */
+    HistoryCursor(RocksDatabase database, long fromMs) throws RocksDBException {
+        this(database, ServingPeriods.NONE, fromMs, 0, Long.MAX_VALUE, new byte[0]);
     }
 
-    /** Also skips the keys before {@code firstKey}. */
-    HistoryCursor(RocksDatabase database, long fromMs, long afterDecree, long throughDecree, byte[] firstKey)
+    /**
+     * Reads the writes at or after {@code fromMs} that the periods show, in the segments that begin after one decree and at or before the
+     * other. Skips the keys before {@code firstKey}.
+     */
+    HistoryCursor(
+            RocksDatabase database,
+            ServingPeriods periods,
+            long fromMs,
+            long afterDecree,
+            long throughDecree,
+            byte[] firstKey)
             throws RocksDBException {
         this.database = database;
+        this.periods = periods;
         this.fromMs = fromMs;
         snapshot = database.db().getSnapshot();
         options = new ReadOptions().setSnapshot(snapshot).setFillCache(false);
@@ -64,7 +75,6 @@ final class HistoryCursor implements AutoCloseable {
             segments.seek(HistoryStore.prefix(fromMs, 0));
             while (segments.isValid()) {
                 byte[] first = segments.key();
-                long endMs = ByteBuffer.wrap(first).getLong();
                 long firstDecree = ByteBuffer.wrap(first).getLong(Long.BYTES);
                 if (afterDecree < firstDecree && firstDecree <= throughDecree) {
                     RocksIterator entries = database.db().newIterator(database.history(), options);
@@ -72,7 +82,7 @@ final class HistoryCursor implements AutoCloseable {
                     entries.seek(HistoryStore.entryKey(first, firstKey));
                     enqueue(new Head(entries, firstDecree, first));
                 }
-                segments.seek(HistoryStore.prefix(endMs, firstDecree + 1));
+                segments.seek(HistoryStore.nextSegment(first));
             }
             segments.status();
         }
@@ -84,12 +94,12 @@ final class HistoryCursor implements AutoCloseable {
         while (!heads.isEmpty()) {
             Head newest = heads.remove();
             byte[] entry = newest.entries().value();
-            while (!heads.isEmpty() && heads.element().compareRowKey(newest) == 0) {
-                advance(heads.remove());
-            }
             advance(newest);
             timeMs = ByteBuffer.wrap(entry).getLong();
-            if (timeMs >= fromMs) {
+            if (timeMs >= fromMs && periods.showsWriteAt(timeMs)) {
+                while (!heads.isEmpty() && heads.element().compareRowKey(newest) == 0) {
+                    advance(heads.remove());
+                }
                 return new RowChange(
                         Arrays.copyOfRange(newest.key(), PREFIX_BYTES, newest.key().length),
                         entry[Long.BYTES] == 0 ? null : Arrays.copyOfRange(entry, VALUE_HEADER_BYTES, entry.length));

@@ -3,7 +3,9 @@ package dev.sluice.replica.engine;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Range;
@@ -14,7 +16,7 @@ import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
 /**
- * Stores the {@link WriteHistory} in a column family outside the generations, in the same batches as the rows.
+ * Stores the {@link WriteHistory} and the {@link ServingPeriods} outside the generations, in the same batches as the rows.
  *
  * <p>Writes are grouped into segments, so that a trim is one range deletion and a publish can read just the writes since its
  * preparation. An entry's key is the segment's end time, the segment's first decree and the row's key. Its value is the time of the
@@ -34,6 +36,7 @@ final class HistoryStore {
 
     private final RocksDatabase database;
     private volatile WriteHistory state;
+    private volatile ServingPeriods periods;
 
     /** The prefix of the segment that takes writes; null if the next write begins one. */
     private byte @Nullable [] segment;
@@ -50,12 +53,17 @@ final class HistoryStore {
     HistoryStore(RocksDatabase database, long appliedDecree) throws RocksDBException {
         this.database = database;
         state = database.readHistory(false);
+        periods = database.readServingPeriods();
         lastDecree = appliedDecree;
         hasGarbage = !state.equals(WriteHistory.NONE);
     }
 
     WriteHistory state() {
         return state;
+    }
+
+    ServingPeriods periods() {
+        return periods;
     }
 
     /** Adds the history of the rows to their batch, and writes it without waiting. Only while the history is recorded. */
@@ -101,26 +109,56 @@ final class HistoryStore {
     }
 
     /** Adds the state after a mark to the batch, deletes the segments that it no longer needs, and writes without waiting. */
-    synchronized void writeMark(WriteBatch batch, WriteHistory next) throws RocksDBException {
+    synchronized void writeMark(WriteBatch batch, WriteHistory next, ServingPeriods nextPeriods)
+            throws RocksDBException {
         byte[] end = firstNeeded(next);
         boolean trims = hasEntryBefore(end);
         if (trims) {
             batch.deleteRange(database.history(), prefix(0, 0), end);
         }
         database.put(batch, next);
+        database.put(batch, nextPeriods);
         database.writeWithoutWaiting(batch);
-        state = next;
-        if (!next.isRecording()) {
-            segment = null;
-        }
+        onWritten(next, nextPeriods);
         if (trims) {
             hasGarbage = true;
         }
     }
 
-    /** Called once the batch of a publish, which holds the state, is written. */
-    void onPublished(WriteHistory next) {
+    /** Called once the batch of a mark or a publish, which holds the state, is written. */
+    synchronized void onWritten(WriteHistory next, ServingPeriods nextPeriods) {
+        // A write must not overwrite the entry of an earlier period, which another generation may show.
+        boolean beginsPeriod =
+                nextPeriods.isTracked() && (!periods.isTracked() || periods.current() != nextPeriods.current());
+        if (beginsPeriod || !next.isRecording()) {
+            segment = null;
+        }
+        periods = nextPeriods;
         state = next;
+    }
+
+    /** Those of the keys that have an entry. */
+    Set<ByteBuffer> findRecorded(List<byte[]> keys) throws RocksDBException {
+        Set<ByteBuffer> recorded = new HashSet<>();
+        if (!state.isRecording()) {
+            return recorded;
+        }
+        try (RocksIterator entries = database.db().newIterator(database.history(), database.readOptions())) {
+            for (entries.seek(firstNeeded(state)); entries.isValid(); ) {
+                byte[] first = entries.key();
+                for (byte[] key : keys) {
+                    byte[] wanted = entryKey(first, key);
+                    entries.seek(wanted);
+                    entries.status();
+                    if (entries.isValid() && Arrays.equals(entries.key(), wanted)) {
+                        recorded.add(ByteBuffer.wrap(key));
+                    }
+                }
+                entries.seek(nextSegment(first));
+            }
+            entries.status();
+        }
+        return recorded;
     }
 
     /**
@@ -199,6 +237,12 @@ final class HistoryStore {
 
     private static byte[] firstNeeded(WriteHistory state) {
         return prefix(state.isRecording() ? state.sinceMs() + 1 : Long.MAX_VALUE, 0);
+    }
+
+    /** A key after the segment whose prefix {@code inSegment} begins with, and before all entries of the next one. */
+    static byte[] nextSegment(byte[] inSegment) {
+        ByteBuffer prefix = ByteBuffer.wrap(inSegment);
+        return prefix(prefix.getLong(), prefix.getLong() + 1);
     }
 
     /** All writes of a segment are earlier than {@code endMs}. */

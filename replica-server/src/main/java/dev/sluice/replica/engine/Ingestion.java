@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ final class Ingestion {
         dropStale(publish);
         Generation next = publish.mode() == LoadMode.REPLACE ? fillHiddenGeneration(publish, staged) : null;
         try {
-            if (keptWrites.areFor(publish.loadId()) && keptWrites.stage(publish.loadId(), reserve)) {
+            if (keptWrites.areFor(publish.loadId()) && keptWrites.stage(publish.loadId(), keepRule(publish), reserve)) {
                 return true;
             }
         } catch (IOException e) {
@@ -106,7 +107,7 @@ final class Ingestion {
 
     private void prepareKeptWrites(Publish publish, List<Path> staged) throws RocksDBException {
         try {
-            keptWrites.prepare(publish.loadId());
+            keptWrites.prepare(publish.loadId(), keepRule(publish));
             if (publish.mode() == LoadMode.REPLACE) {
                 ingestKeptWrites(fillHiddenGeneration(publish, staged), publish);
             } else {
@@ -115,6 +116,16 @@ final class Ingestion {
         } catch (IOException e) {
             throw keptWritesFailure(publish, e);
         }
+    }
+
+    /** The hidden generation of a {@code replace} must be filled. */
+    private KeepRule keepRule(Publish publish) {
+        Generation target = switch (publish.mode()) {
+            case MERGE, BEHIND -> null;
+            case REPLACE -> Objects.requireNonNull(hidden).generation();
+            case ROLLBACK -> generations.require(publish.rollbackTo());
+        };
+        return keptWrites.rule(generations.current(), target);
     }
 
     /** Drops what was made for another load, or for a pin that no longer holds. */
@@ -175,7 +186,7 @@ final class Ingestion {
     private List<Path> filesOfMerge(Publish publish, List<Path> staged) throws RocksDBException, IOException {
         List<Path> files = new ArrayList<>(link(publish, staged).links());
         if (keptWrites.areFor(publish.loadId())) {
-            keptWrites.exportRest(publish.loadId());
+            keptWrites.exportRest(publish.loadId(), keepRule(publish));
             files.addAll(keptWrites.take());
         }
         return files;
@@ -186,9 +197,9 @@ final class Ingestion {
         if (!keptWrites.areFor(publish.loadId())) {
             return new Result(next, List.of());
         }
-        Optional<List<RowChange>> rest = keptWrites.findRest(publish.loadId());
+        Optional<List<RowChange>> rest = keptWrites.findRest(publish.loadId(), keepRule(publish));
         if (rest.isEmpty()) {
-            keptWrites.exportRest(publish.loadId());
+            keptWrites.exportRest(publish.loadId(), keepRule(publish));
         }
         ingestKeptWrites(next, publish);
         return new Result(next, rest.orElse(List.of()));

@@ -2,6 +2,8 @@ package dev.sluice.replica.engine;
 
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.replica.engine.Generation.Family;
+import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +48,7 @@ final class KeptWrites {
     private long loadId;
 
     private long fromMs;
+    private boolean isTracked;
     private HistoryStore.Cut exportedThrough = HistoryStore.Cut.START;
     private @Nullable Round round;
     private int rounds;
@@ -77,19 +80,37 @@ final class KeptWrites {
         return history.state().isPinnedFor(ofLoadId);
     }
 
+    /** The rule for a publish that makes {@code target} current; null for a merge. */
+    KeepRule rule(Generation current, @Nullable Generation target) {
+        return new KeepRule(
+                history.periods(), key -> find(current, key), target == null ? null : key -> find(target, key));
+    }
+
+    private byte @Nullable [] find(Generation generation, byte[] key) {
+        try (Pin<Family> family = generation.pin()) {
+            return database.db().get(family.get().handle(), database.readOptions(), key);
+        } catch (RocksDBException e) {
+            throw RocksEngine.failure(directory, "a row of generation " + generation.id() + " cannot be read", e);
+        }
+    }
+
     /** True if writes were exported that the publish of that load would not keep. */
     boolean isStaleFor(long ofLoadId) {
         WriteHistory state = history.state();
-        return loadId != 0 && (loadId != ofLoadId || !state.isPinnedFor(loadId) || state.pinFromMs() != fromMs);
+        return loadId != 0
+                && (loadId != ofLoadId
+                        || !state.isPinnedFor(loadId)
+                        || state.pinFromMs() != fromMs
+                        || history.periods().isTracked() != isTracked);
     }
 
     /** Exports one file if one is due, after passing the space that its round still needs to {@code reserve}. True if another must follow. */
-    boolean stage(long ofLoadId, LongConsumer reserve) throws RocksDBException, IOException {
+    boolean stage(long ofLoadId, KeepRule rule, LongConsumer reserve) throws RocksDBException, IOException {
         begin(ofLoadId);
         if (isDue()) {
             Round current = round;
             reserve.accept(current == null ? estimateNextRound() : current.diskBytes());
-            exportFile();
+            exportFile(rule);
         }
         return round != null || (rounds < ROUNDS_MAX && isDue());
     }
@@ -104,25 +125,25 @@ final class KeptWrites {
     }
 
     /** Exports until few writes are left. */
-    void prepare(long ofLoadId) throws RocksDBException, IOException {
+    void prepare(long ofLoadId, KeepRule rule) throws RocksDBException, IOException {
         begin(ofLoadId);
-        finishRound();
+        finishRound(rule);
         for (int i = 0; i < ROUNDS_MAX && (rounds == 0 || unexportedBytes() > SMALL_ROUND_BYTES); i++) {
-            exportRest(ofLoadId);
+            exportRest(ofLoadId, rule);
         }
     }
 
     /** Exports all writes so far. */
-    void exportRest(long ofLoadId) throws RocksDBException, IOException {
+    void exportRest(long ofLoadId, KeepRule rule) throws RocksDBException, IOException {
         begin(ofLoadId);
-        finishRound();
-        exportFile();
-        finishRound();
+        finishRound(rule);
+        exportFile(rule);
+        finishRound(rule);
     }
 
-    private void finishRound() throws RocksDBException, IOException {
+    private void finishRound(KeepRule rule) throws RocksDBException, IOException {
         while (round != null) {
-            exportFile();
+            exportFile(rule);
         }
     }
 
@@ -135,7 +156,7 @@ final class KeptWrites {
     }
 
     /** Writes the next file of the round in progress, or the first of a new round. */
-    private void exportFile() throws RocksDBException, IOException {
+    private void exportFile(KeepRule rule) throws RocksDBException, IOException {
         Round current = round;
         if (current == null) {
             current = new Round(history.cut(), new byte[0], estimateNextRound());
@@ -145,6 +166,7 @@ final class KeptWrites {
         Path file = directory.resolve(String.format(Locale.ROOT, "%06d.sst", fileCount));
         try (HistoryCursor writes = new HistoryCursor(
                         database,
+                        rule.periods(),
                         fromMs,
                         exportedThrough.decree(),
                         current.through().decree(),
@@ -153,7 +175,10 @@ final class KeptWrites {
             long bytes = 0;
             RowChange write = writes.next();
             for (; write != null && bytes < fileBytesMax; write = writes.next()) {
-                output.write(write.key(), write.value());
+                RowChange kept = rule.keep(write, writes.timeMs());
+                if (kept != null) {
+                    output.write(kept.key(), kept.value());
+                }
                 bytes += HistoryStore.bytesOf(write);
             }
             long diskBytes = output.finish().isPresent() ? Files.size(file) : 0;
@@ -175,18 +200,22 @@ final class KeptWrites {
     }
 
     /** The writes since the last round; empty if they are too many to hold in memory. No write may be applied meanwhile. */
-    Optional<List<RowChange>> findRest(long ofLoadId) throws RocksDBException, IOException {
+    Optional<List<RowChange>> findRest(long ofLoadId, KeepRule rule) throws RocksDBException, IOException {
         begin(ofLoadId);
-        finishRound();
+        finishRound(rule);
         List<RowChange> rest = new ArrayList<>();
         long bytes = 0;
-        try (HistoryCursor writes = new HistoryCursor(database, fromMs, exportedThrough.decree(), Long.MAX_VALUE)) {
+        try (HistoryCursor writes = new HistoryCursor(
+                database, rule.periods(), fromMs, exportedThrough.decree(), Long.MAX_VALUE, new byte[0])) {
             for (RowChange write = writes.next(); write != null; write = writes.next()) {
-                bytes += HistoryStore.bytesOf(write);
+                RowChange kept = rule.keep(write, writes.timeMs());
+                if (kept != null) {
+                    bytes += HistoryStore.bytesOf(kept);
+                    rest.add(kept);
+                }
                 if (bytes > MEMORY_BYTES_MAX) {
                     return Optional.empty();
                 }
-                rest.add(write);
             }
         }
         return Optional.of(rest);
@@ -234,6 +263,7 @@ final class KeptWrites {
             files.deleteTree(directory);
             restart();
             fromMs = state.pinFromMs();
+            isTracked = history.periods().isTracked();
             loadId = ofLoadId;
         }
     }

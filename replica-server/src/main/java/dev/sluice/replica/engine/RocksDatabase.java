@@ -44,6 +44,7 @@ final class RocksDatabase implements AutoCloseable {
 
     private static final String INTERNAL = "internal";
     private static final byte[] SERVING_ORDER = "serving_order".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SERVING_PERIODS = "serving_periods".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] WRITE_HISTORY = "write_history".getBytes(StandardCharsets.US_ASCII);
 
     /** A numeric metadata entry in the internal family, keyed by its name. */
@@ -383,6 +384,17 @@ final class RocksDatabase implements AutoCloseable {
 
     void put(WriteBatch batch, WriteHistory state) throws RocksDBException {
         batch.put(internal, WRITE_HISTORY, state.encode());
+    }
+
+    ServingPeriods readServingPeriods() throws RocksDBException {
+        byte @Nullable [] stored = db.get(internal, readAll, SERVING_PERIODS);
+        return stored == null ? ServingPeriods.NONE : ServingPeriods.decode(stored);
+    }
+
+    void put(WriteBatch batch, ServingPeriods periods) throws RocksDBException {
+        if (periods.isTracked()) {
+            batch.put(internal, SERVING_PERIODS, periods.encode());
+        }
     }
 
     void put(WriteBatch batch, ServingOrder order, long publishedLoadId) throws RocksDBException {

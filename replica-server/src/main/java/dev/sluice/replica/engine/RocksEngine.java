@@ -9,11 +9,13 @@ import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -39,6 +41,7 @@ final class RocksEngine implements Engine {
     private final StepListener steps;
     private final Generations generations;
     private final Supplier<WriteHistory> historyState;
+    private final Supplier<ServingPeriods> periods;
     private final PublishPreparation preparation;
     /** The generations are closed only after its last pin. */
     private final NativeRefCount<OpenEngine> parts;
@@ -65,6 +68,7 @@ final class RocksEngine implements Engine {
         generations = new Generations(directory, database, publishedLoadId);
         HistoryStore history = new HistoryStore(database, appliedDecree);
         historyState = history::state;
+        periods = history::periods;
         KeptWrites keptWrites = new KeptWrites(directory, database, history);
         OpenEngine open = new OpenEngine(
                 database,
@@ -134,13 +138,18 @@ final class RocksEngine implements Engine {
     }
 
     @Override
+    public ServingPeriods servingPeriods() {
+        return periods.get();
+    }
+
+    @Override
     public void markHistory(long decree, long timeMs, HistoryMark mark) {
         requireNext(decree);
         try (Pin<OpenEngine> pin = parts.pin();
                 WriteBatch batch = new WriteBatch()) {
             RocksDatabase database = pin.get().database();
             database.put(batch, Fact.DECREE, decree);
-            pin.get().history().writeMark(batch, history().after(mark, timeMs));
+            pin.get().history().writeMark(batch, history().after(mark, timeMs), ServingPeriods.after(mark, this));
             appliedDecree = decree;
             steps.reached(Step.APPLIED);
         } catch (RocksDBException e) {
@@ -153,7 +162,7 @@ final class RocksEngine implements Engine {
         return call("the write history cannot be read", open -> {
             WriteHistory state = history();
             long fromMs = state.isRecording() ? state.sinceMs() : Long.MAX_VALUE;
-            try (HistoryCursor writes = new HistoryCursor(open.database(), fromMs, 0, Long.MAX_VALUE)) {
+            try (HistoryCursor writes = new HistoryCursor(open.database(), fromMs)) {
                 return EngineDigest.of(state, writes);
             }
         });
@@ -206,10 +215,12 @@ final class RocksEngine implements Engine {
 
     @Override
     public int removeExpired(List<byte[]> keys, int expiryNow) {
-        try (Pin<Family> pin = generations.pinCurrent();
+        try (Pin<OpenEngine> open = parts.pin();
+                Pin<Family> pin = generations.pinCurrent();
                 WriteBatch batch = new WriteBatch()) {
             Family target = pin.get();
             RocksDatabase database = target.database();
+            Set<ByteBuffer> recorded = open.get().history().findRecorded(keys);
             int removed = 0;
             long freedBytes = 0;
             for (byte[] key : keys) {
@@ -217,12 +228,12 @@ final class RocksEngine implements Engine {
                 if (value == null || !StoredValue.hasExpired(value, expiryNow)) {
                     continue;
                 }
-                if (!database.allowsBehind()) {
+                if (!database.allowsBehind() && !recorded.contains(ByteBuffer.wrap(key))) {
                     batch.delete(target.handle(), key);
                     removed++;
                     freedBytes += key.length + value.length;
                 } else if (value.length > StoredValue.HEADER_BYTES) {
-                    // Keep the header: unlike a deleted row, an expired row may be overwritten by a behind load.
+                    // Keep the header: a behind load and a KeepRule must tell an expired row from a deleted one.
                     batch.put(target.handle(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
                     removed++;
                     freedBytes += value.length - StoredValue.HEADER_BYTES;
@@ -300,6 +311,7 @@ final class RocksEngine implements Engine {
                 long writes = writesSinceSwitch;
                 ServingOrder order = generations.order();
                 WriteHistory recorded = history.state();
+                ServingPeriods served = history.periods();
                 if (publish.loadId() > publishedLoadId) {
                     if (countsWrites(next)) {
                         writes += ingestion.rowsAdded(publish, staged);
@@ -319,6 +331,8 @@ final class RocksEngine implements Engine {
                                 publish, timeMs, generations.current().id(), next.id());
                         database.put(batch, recorded);
                     }
+                    served = ServingPeriods.after(publish, this, recorded, next.id(), writes - writesSinceSwitch);
+                    database.put(batch, served);
                     order = order.after(
                             publish, generations.ids(), generations.current().id(), next.id());
                     database.put(batch, order, publish.loadId());
@@ -333,7 +347,7 @@ final class RocksEngine implements Engine {
                 database.write(batch);
                 writesSinceSwitch = writes;
                 generations.setOrder(order);
-                history.onPublished(recorded);
+                history.onWritten(recorded, served);
                 if (next.id() != generations.current().id()) {
                     switchTo(pin.get(), next);
                 }

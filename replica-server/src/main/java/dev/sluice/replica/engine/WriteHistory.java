@@ -6,11 +6,13 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * The state of a partition's write history: the last client write of each key, which a publish can keep. The state is computed from
  * mutations alone, so all replicas agree on it. Times are on the partition's clock, in milliseconds since 1970.
+ *
+ * <p>The last two components follow the rules of format version 7, because replicas of that release must compute the same state.
+ * {@link ServingPeriods} supersedes them.
  *
  * @param clockMs the partition's clock: the highest mutation timestamp so far, so that a failover cannot turn it back
  * @param sinceMs the history has every write at or after this time; 0 while nothing is recorded
@@ -63,14 +65,6 @@ public record WriteHistory(
         return pinLoadId != 0 && pinLoadId == loadId;
     }
 
-    /** From when a rollback to the generation must keep writes; empty if the history does not reach back that far. */
-    public OptionalLong findRollbackFromMs(long generation) {
-        return replaced.stream()
-                .filter(each -> each.generation() == generation)
-                .mapToLong(Replaced::keepFromMs)
-                .findFirst();
-    }
-
     /** The state after client writes with that timestamp. Their time is the new {@link #clockMs}. */
     public WriteHistory afterWrites(long timeMs) {
         return isRecording() && timeMs > clockMs
@@ -80,7 +74,8 @@ public record WriteHistory(
 
     /** The state after a mark. A pin that the history does not reach has no effect. */
     public WriteHistory after(HistoryMark mark, long timeMs) {
-        long nowMs = Math.max(clockMs, timeMs);
+        // The clock advances, so that times tell the writes before the first tracked period from those in it.
+        long nowMs = Math.max(mark.tracksPeriods() ? clockMs + 1 : clockMs, timeMs);
         if (!mark.records()) {
             return stopped(nowMs);
         }

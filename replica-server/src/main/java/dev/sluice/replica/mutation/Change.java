@@ -32,8 +32,20 @@ public sealed interface Change {
      * @param trimBeforeMs earlier writes may be discarded. A mark that starts the history sets it only in a partition that was never
      *     written to, whose history then reaches back to this time
      * @param pinLoadId the load whose publish keeps the writes at or after {@code pinFromMs}; 0 for none
+     * @param tracksPeriods replicas track which generations have which writes from here on, if they do not already
      */
-    record HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs) implements Mark {
+    record HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs, boolean tracksPeriods)
+            implements Mark {
+        /** A mark of format version 7. */
+        public HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs) {
+            this(records, trimBeforeMs, pinLoadId, pinFromMs, false);
+        }
+
+        /** The same mark in format version 8. */
+        public HistoryMark trackingPeriods() {
+            return new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs, true);
+        }
+
         @Override
         public long epoch() {
             return 0;
@@ -50,12 +62,20 @@ public sealed interface Change {
      *     files, the id of the target generation
      * @param timeMs the wall-clock time at which a load of mode {@code behind} judges whether existing rows have expired
      * @param isRestore the load fills a restored app: a generation that it replaces was never served, and the write history restarts
+     * @param tracksPeriods as in {@link HistoryMark}
      */
-    record Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs, boolean isRestore)
+    record Publish(
+            long loadId,
+            LoadMode mode,
+            long epoch,
+            String manifestDigest,
+            long timeMs,
+            boolean isRestore,
+            boolean tracksPeriods)
             implements Mark {
         /** A publish that is not part of a restore. */
         public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs) {
-            this(loadId, mode, epoch, manifestDigest, timeMs, false);
+            this(loadId, mode, epoch, manifestDigest, timeMs, false, false);
         }
 
         /** A publish whose time equals its epoch, as in all formats before 7. */
@@ -65,7 +85,12 @@ public sealed interface Change {
 
         /** The same publish as part of a restore. */
         public Publish asRestore() {
-            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, true);
+            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, true, tracksPeriods);
+        }
+
+        /** The same publish in format version 8. */
+        public Publish trackingPeriods() {
+            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, isRestore, true);
         }
 
         /** Returns the target generation of a rollback. */

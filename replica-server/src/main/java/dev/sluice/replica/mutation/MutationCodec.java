@@ -113,13 +113,15 @@ public final class MutationCodec {
             if (publish.isRestore()) {
                 wire.setRestore(true);
             }
+            if (publish.tracksPeriods()) {
+                wire.setTracksPeriods(true);
+            }
             body.setPublish(wire);
         } else if (change instanceof EpochMark mark) {
             body.setKind(EPOCH_MARK).setEpoch(mark.epoch());
         } else if (change instanceof HistoryMark mark) {
-            body.setKind(HISTORY_MARK)
-                    .setHistory(new HistoryMutation(
-                            mark.records(), mark.trimBeforeMs(), mark.pinLoadId(), mark.pinFromMs()));
+            var wire = new HistoryMutation(mark.records(), mark.trimBeforeMs(), mark.pinLoadId(), mark.pinFromMs());
+            body.setKind(HISTORY_MARK).setHistory(mark.tracksPeriods() ? wire.setTracksPeriods(true) : wire);
         }
         return body;
     }
@@ -140,7 +142,8 @@ public final class MutationCodec {
                     publish.getEpoch(),
                     publish.getManifestDigest(),
                     publish.isSetTimeMs() ? publish.getTimeMs() : publish.getEpoch(),
-                    publish.isRestore());
+                    publish.isRestore(),
+                    publish.isTracksPeriods());
         }
         if (body.isSetKind() && body.getKind() == EPOCH_MARK) {
             return new EpochMark(body.getEpoch());
@@ -151,7 +154,12 @@ public final class MutationCodec {
                         "a mutation of kind " + HISTORY_MARK + " lacks the state of the history");
             }
             HistoryMutation mark = body.getHistory();
-            return new HistoryMark(mark.isRecords(), mark.getTrimBeforeMs(), mark.getPinLoadId(), mark.getPinFromMs());
+            return new HistoryMark(
+                    mark.isRecords(),
+                    mark.getTrimBeforeMs(),
+                    mark.getPinLoadId(),
+                    mark.getPinFromMs(),
+                    mark.isTracksPeriods());
         }
         if (body.isSetKind()) {
             NewerFormatException newer = new NewerFormatException("a mutation of kind", body.getKind(), HISTORY_MARK);

@@ -6,6 +6,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.mutation.Change.HistoryMark;
@@ -144,6 +145,11 @@ public final class CorruptionReportingEngine implements Engine {
     @Override
     public WriteHistory history() {
         return engine.history();
+    }
+
+    @Override
+    public ServingPeriods servingPeriods() {
+        return engine.servingPeriods();
     }
 
     @Override

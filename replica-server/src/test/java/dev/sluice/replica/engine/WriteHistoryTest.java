@@ -6,22 +6,17 @@ import static dev.sluice.replica.engine.EngineContract.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.replica.mutation.Change;
+import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
-import dev.sluice.replica.mutation.Change.Rows;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,15 +26,6 @@ final class WriteHistoryTest {
 
     @TempDir
     Path parent;
-
-    @Test
-    void theRowsMatchAModelThroughCrashesAndCheckpoints() throws InterruptedException {
-        for (int seed = 0; seed < Integer.getInteger("sluice.seeds", 3); seed++) {
-            try (Run run = new Run(seed)) {
-                run.play();
-            }
-        }
-    }
 
     @Test
     void aPinStopsTrimsUntilItsPublishAndCannotPrecedeTheHistory() {
@@ -58,14 +44,17 @@ final class WriteHistoryTest {
 
     @Test
     void aRollbackNeedsNoHistoryThatItsGenerationHas() {
-        WriteHistory history = WriteHistory.NONE
-                .after(START, 1_000)
-                .after(new HistoryMark(true, 0, 7, 2_000), 5_000)
-                .after(new Publish(7, LoadMode.REPLACE, 1, ""), 6_000, 0, 7)
-                .after(new HistoryMark(true, 6_000, 0, 0), 9_000);
-        assertThat(history.findRollbackFromMs(0)).hasValue(6_000);
-        assertThat(history.after(new HistoryMark(true, 6_001, 0, 0), 9_000).findRollbackFromMs(0))
-                .isEmpty();
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.write(put("a", "written"));
+            partition.load(LoadMode.REPLACE, Partition.START_MS + 1);
+            long replacedAtMs = partition.timeMs;
+
+            partition.mark(replacedAtMs, 0);
+            assertThat(RollbackCheck.of(partition.engine, 0)).isEqualTo(new RollbackCheck(0, 0, replacedAtMs, null));
+            partition.mark(replacedAtMs + 1, 0);
+            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("reaches back only to");
+        }
     }
 
     @Test
@@ -143,205 +132,120 @@ final class WriteHistoryTest {
         }
     }
 
-    private record Logged(long timeMs, Change change, List<Path> staged) {}
+    @Test
+    void aPublishOfFormat7KeepsWhatThatReleaseKeeps() {
+        try (Partition partition = new Partition()) {
+            partition.write(put("a", "written"));
+            partition.load(LoadMode.MERGE, 0, put("a", "corrected"));
+            partition.load(LoadMode.MERGE, Partition.START_MS + 1, put("b", "loaded"));
 
-    private record Written(long timeMs, @Nullable String value) {}
+            assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "written", "b", "loaded"));
+            assertThat(partition.engine.servingPeriods()).isEqualTo(ServingPeriods.NONE);
+        }
+    }
 
-    /** A seeded log, applied to a replica that crashes, to one that does not, and to plain maps. */
-    private final class Run implements AutoCloseable {
-        private final int seed;
-        private final SplittableRandom random;
-        private final RocksEngineFactory crashing = new RocksEngineFactory(EngineOptions.DEFAULT, step -> mayCrash());
-        private final RocksEngineFactory steady = new RocksEngineFactory(EngineOptions.DEFAULT);
-        private final List<Logged> log = new ArrayList<>();
-        private final Map<String, Written> lastWrites = new HashMap<>();
-        private final Map<Long, Map<String, String>> generations = new TreeMap<>();
+    @Test
+    void afterTheUpgradeAKeyThatFormat7RecordedKeepsItsVisibleState() {
+        try (Partition partition = new Partition()) {
+            partition.write(put("a", "written"), put("b", "written"), remove("c"));
+            partition.load(LoadMode.MERGE, 0, put("a", "corrected"));
+            partition.isUpgraded = true;
 
-        /** For each replaced generation: when it was replaced, or the earliest time that a publish since then has kept. */
-        private final Map<Long, Long> keepFromMs = new HashMap<>();
+            partition.load(LoadMode.MERGE, Partition.START_MS + 1, put("d", "loaded"));
+            assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "corrected", "b", "written", "d", "loaded"));
+            partition.load(LoadMode.REPLACE, Partition.START_MS + 1, put("b", "loaded"), put("c", "loaded"));
+            assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "corrected", "b", "written"));
+        }
+    }
 
-        private final Engine reference;
-        private Engine engine;
-        private Path directory;
-        private long current;
-        private long clockMs = 1_000_000;
-        private boolean mayCrash;
+    @Test
+    void afterTheUpgradeARollbackKeepsWritesOnlyIfFormat7CanTellThem() {
+        try (Partition partition = new Partition()) {
+            partition.load(LoadMode.REPLACE, 0, put("a", "loaded"));
+            partition.write(put("a", "written"));
+            RollbackCheck ordinary = RollbackCheck.of(partition.engine, 0);
+            assertThat(ordinary.writes()).isOne();
+            assertThat(ordinary.refusal()).isNull();
 
-        Run(int seed) {
-            this.seed = seed;
-            random = new SplittableRandom(seed);
-            generations.put(0L, new TreeMap<>());
-            directory = parent.resolve(seed + "-engine");
-            engine = crashing.open(directory, seed % 2 == 1);
-            reference = steady.open(parent.resolve(seed + "-reference"), seed % 2 == 1);
+            partition.load(LoadMode.MERGE, 0, put("b", "merged"));
+            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).isEqualTo(KeepWrites.HIDES_MERGED_ROWS);
+
+            partition.rollBack(0);
+            partition.rollBack(1);
+            partition.isUpgraded = true;
+            partition.mark(0, 0);
+            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("reaches back only to");
+        }
+    }
+
+    @Test
+    void thePeriodsDoNotGrowWithLoadsAndRollbacksBeyondTheHistory() {
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.load(LoadMode.REPLACE, 0);
+            for (int round = 0; round < 30; round++) {
+                partition.write(put("a", "written"));
+                partition.rollBack(round % 2);
+                partition.mark(partition.timeMs, 0);
+            }
+
+            assertThat(partition.engine.servingPeriods().periods()).hasSizeLessThan(6);
+            assertThat(RollbackCheck.of(partition.engine, 0).writes()).isEqualTo(15);
+        }
+    }
+
+    /** A recording engine, which gets the mutations of format version 7 until it is upgraded. */
+    private final class Partition implements AutoCloseable {
+        static final long START_MS = 1_000;
+
+        private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+        private final Engine engine = factory.open(parent.resolve("engine"));
+        private boolean isUpgraded;
+        private long timeMs = START_MS;
+        private long loadId = 1;
+
+        Partition() {
+            engine.markHistory(1, timeMs, START);
         }
 
-        void play() throws InterruptedException {
-            append(START, List.of());
-            for (long loadId = 1; loadId <= 10; loadId++) {
-                write();
-                long trimBeforeMs = clockMs - random.nextInt(20_000, 60_000);
-                append(new HistoryMark(true, trimBeforeMs, 0, 0), List.of());
-                if (random.nextInt(12) == 0) {
-                    append(new HistoryMark(false, 0, 0, 0), List.of());
-                    write();
-                    append(START, List.of());
-                }
-                write();
-                load(loadId);
-            }
+        void write(RowChange... rows) {
+            engine.apply(engine.appliedDecree() + 1, tick(), List.of(rows));
         }
 
-        private void write() throws InterruptedException {
-            for (int left = random.nextInt(4); left > 0; left--) {
-                Map<String, @Nullable String> values = new TreeMap<>();
-                for (int i = 0; i < 3; i++) {
-                    values.put("k" + random.nextInt(30), random.nextInt(3) == 0 ? null : "written at " + log.size());
-                }
-                List<RowChange> rows = new ArrayList<>();
-                values.forEach((key, value) -> rows.add(value == null ? remove(key) : put(key, value)));
-                long timeMs = nextTime();
-                values.forEach((key, value) -> {
-                    lastWrites.put(key, new Written(clockMs, value));
-                    set(key, value);
-                });
-                append(new Logged(timeMs, new Rows(rows), List.of()));
-            }
+        void mark(long trimBeforeMs, long pinFromMs) {
+            HistoryMark mark = new HistoryMark(true, trimBeforeMs, pinFromMs == 0 ? 0 : loadId, pinFromMs, isUpgraded);
+            engine.markHistory(engine.appliedDecree() + 1, tick(), mark);
         }
 
-        private void load(long loadId) throws InterruptedException {
-            LoadMode mode =
-                    List.of(LoadMode.MERGE, LoadMode.REPLACE, LoadMode.ROLLBACK).get(random.nextInt(3));
-            long target = mode == LoadMode.REPLACE ? loadId : current;
-            long pinFromMs = random.nextLong(reference.history().sinceMs(), clockMs + 2);
-            long expectedFromMs = pinFromMs;
-            if (mode == LoadMode.ROLLBACK) {
-                target = List.copyOf(generations.keySet()).get(random.nextInt(generations.size()));
-                pinFromMs = reference.history().findRollbackFromMs(target).orElse(0);
-                expectedFromMs = keepFromMs.getOrDefault(target, 0L);
-            }
-            boolean keeps = pinFromMs > 0 && random.nextInt(4) > 0;
-            Map<String, String> loaded = new TreeMap<>();
-            for (int left = mode == LoadMode.ROLLBACK ? 0 : random.nextInt(4) * 8; left > 0; left--) {
-                loaded.put("k" + random.nextInt(30), "load " + loadId);
-            }
-            List<Path> staged = loaded.isEmpty()
-                    ? List.of()
-                    : List.of(Ssts.write(parent.resolve(seed + "-" + loadId + ".sst"), EngineContract.changes(loaded)));
-            Publish publish = new Publish(loadId, mode, loadId, Long.toString(target));
-            if (keeps) {
-                append(new HistoryMark(true, clockMs, loadId, pinFromMs), List.of());
-            }
-            for (int left = random.nextInt(4); left > 0; left--) {
-                switch (random.nextInt(5)) {
-                    case 0 -> engine.discardPrepared();
-                    case 1, 2 -> survive(() -> engine.stagePublish(publish, staged, bytes -> {}));
-                    default -> survive(() -> engine.preparePublish(publish, staged));
-                }
-                write();
-            }
-            if (keeps && random.nextInt(8) == 0) {
-                append(new HistoryMark(true, 0, 0, 0), List.of());
-                keeps = false;
-            }
-            clockMs += 10;
-            keepFromMs.put(current, clockMs);
-            keepFromMs.remove(target);
-            current = target;
-            generations.computeIfAbsent(target, id -> new TreeMap<>()).putAll(loaded);
-            if (keeps) {
-                long keptMs = pinFromMs;
-                long fromMs = expectedFromMs;
-                keepFromMs.replaceAll((id, before) -> Math.min(before, keptMs));
-                lastWrites.forEach((key, last) -> {
-                    if (last.timeMs() >= fromMs) {
-                        set(key, last.value());
-                    }
-                });
-            }
-            append(new Logged(clockMs, publish, staged));
+        /** @param asOfMs 0 keeps no writes */
+        void load(LoadMode mode, long asOfMs, RowChange... rows) {
+            mark(0, asOfMs);
+            publish(
+                    mode,
+                    "",
+                    rows.length == 0 ? List.of() : List.of(Ssts.write(parent.resolve(loadId + ".sst"), List.of(rows))));
         }
 
-        private void set(String key, @Nullable String value) {
-            Objects.requireNonNull(generations.get(current)).compute(key, (same, before) -> value);
+        void rollBack(long generation) {
+            publish(LoadMode.ROLLBACK, Long.toString(generation), List.of());
         }
 
-        /** Sometimes earlier than the last, as after a failover. */
-        private long nextTime() {
-            long timeMs = clockMs + random.nextInt(-500, 2_000);
-            clockMs = Math.max(clockMs, timeMs);
+        private void publish(LoadMode mode, String digest, List<Path> staged) {
+            Publish publish = new Publish(loadId, mode, loadId, digest);
+            engine.publish(
+                    engine.appliedDecree() + 1, tick(), isUpgraded ? publish.trackingPeriods() : publish, staged);
+            loadId++;
+        }
+
+        private long tick() {
+            timeMs += 10;
             return timeMs;
-        }
-
-        private void append(Change change, List<Path> staged) throws InterruptedException {
-            clockMs += 10;
-            append(new Logged(clockMs, change, staged));
-            clockMs = Math.max(clockMs, reference.history().clockMs());
-        }
-
-        private void append(Logged mutation) throws InterruptedException {
-            log.add(mutation);
-
-            replay(reference);
-            survive(() -> replay(engine));
-            if (random.nextInt(10) == 0) {
-                survive(engine::flush);
-            } else if (random.nextInt(40) == 0) {
-                directory = parent.resolve(seed + "-learner-" + log.size());
-                engine.checkpoint(directory);
-                reopen();
-                replay(engine);
-            }
-            String where = "seed " + seed + ", decree " + log.size() + ": " + mutation;
-            assertThat(rows(reference)).as(where).isEqualTo(generations.get(current));
-            assertThat(rows(engine)).as(where).isEqualTo(generations.get(current));
-            assertThat(engine.historyDigest()).as(where).isEqualTo(reference.historyDigest());
-        }
-
-        private void replay(Engine target) {
-            for (long decree = target.appliedDecree() + 1; decree <= log.size(); decree++) {
-                Logged next = log.get((int) decree - 1);
-                if (next.change() instanceof Publish publish) {
-                    target.publish(decree, next.timeMs(), publish, next.staged());
-                } else if (next.change() instanceof HistoryMark mark) {
-                    target.markHistory(decree, next.timeMs(), mark);
-                } else if (next.change() instanceof Rows rows) {
-                    target.apply(decree, next.timeMs(), rows.rows());
-                }
-            }
-        }
-
-        /** Runs the work, which may crash at any step, and then recovers like a restarted replica. */
-        private void survive(Runnable work) throws InterruptedException {
-            mayCrash = log.get(log.size() - 1).change() instanceof Publish || random.nextInt(3) == 0;
-            try {
-                work.run();
-                mayCrash = false;
-            } catch (CrashScript.CrashException e) {
-                mayCrash = false;
-                reopen();
-                replay(engine);
-            }
-        }
-
-        private void mayCrash() {
-            if (mayCrash && random.nextInt(5) == 0) {
-                throw new CrashScript.CrashException();
-            }
-        }
-
-        private void reopen() throws InterruptedException {
-            engine.close();
-            assertThat(engine.awaitClosed(20_000)).isTrue();
-            engine = crashing.open(directory, seed % 2 == 1);
         }
 
         @Override
         public void close() {
             engine.close();
-            reference.close();
-            crashing.close();
-            steady.close();
+            factory.close();
         }
     }
 }

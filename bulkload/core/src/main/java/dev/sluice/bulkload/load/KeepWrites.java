@@ -22,7 +22,20 @@ public final class KeepWrites {
             "newer writes cannot be kept, because the app has no write history: set the app env " + ENV
                     + "; the history begins at that moment";
 
+    /** Why a rollback cannot keep the rows of loads. */
+    public static final String HIDES_MERGED_ROWS =
+            "the rollback would hide rows or deletes that were merged into the current generation, and --keep-writes"
+                    + " keeps only client writes: load the earlier set again with --as-of, or roll back with --hide-writes;"
+                    + " then repeat the merges";
+
     private KeepWrites() {}
+
+    /** Why a rollback cannot keep writes although the history reaches back far enough. */
+    public static String describeDiverged(long target) {
+        return "the write history cannot tell which writes generation " + target + " needs, because that generation"
+                + " has changed since the first write that it lacks, or a generation in between had merges: load the"
+                + " earlier set again with --as-of, or roll back with --hide-writes";
+    }
 
     /** The retention time of the history; 0 if none is kept. An invalid value, which creating an app accepts, counts as absent. */
     public static long retentionMs(Map<String, String> envs) {

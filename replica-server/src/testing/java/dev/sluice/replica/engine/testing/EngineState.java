@@ -147,14 +147,17 @@ record EngineState(
         return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, kept, order, mark, history);
     }
 
+    boolean countsWrites() {
+        return generation != 0 || !kept.isEmpty();
+    }
+
     EngineState written(int count) {
-        boolean counts = generation != 0 || !kept.isEmpty();
         return new EngineState(
                 decree,
                 publishedLoadId,
                 epoch,
                 generation,
-                counts ? writes + count : 0,
+                countsWrites() ? writes + count : 0,
                 rows,
                 kept,
                 order,
@@ -284,7 +287,7 @@ record EngineState(
         return rows;
     }
 
-    private static byte[] next(ByteBuffer bytes) {
+    static byte[] next(ByteBuffer bytes) {
         byte[] part = new byte[bytes.getInt()];
         bytes.get(part);
         return part;

@@ -7,7 +7,9 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.KeepRule;
 import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
@@ -110,13 +112,18 @@ final class InMemoryEngine implements Engine {
         requireOpen();
         requireNext(decree);
         current = current.with(decree, List.of())
-                .recorded(current.history().with(history().after(mark, timeMs)));
+                .recorded(current.history().with(history().after(mark, timeMs), ServingPeriods.after(mark, this)));
         factory.reached(Step.APPLIED);
     }
 
     @Override
     public synchronized WriteHistory history() {
         return current.history().state();
+    }
+
+    @Override
+    public synchronized ServingPeriods servingPeriods() {
+        return current.history().periods();
     }
 
     @Override
@@ -141,10 +148,10 @@ final class InMemoryEngine implements Engine {
         List<RowChange> removals = new ArrayList<>();
         for (byte[] key : keys) {
             byte @Nullable [] value = get(key);
-            boolean isShort = allowsBehind && value != null && value.length <= StoredValue.HEADER_BYTES;
+            boolean keepsHeader = allowsBehind || current.history().has(key);
+            boolean isShort = keepsHeader && value != null && value.length <= StoredValue.HEADER_BYTES;
             if (value != null && StoredValue.hasExpired(value, expiryNow) && !isShort) {
-                // Keep the header: unlike a deleted row, an expired row may be overwritten by a behind load.
-                byte[] left = allowsBehind ? Arrays.copyOf(value, StoredValue.HEADER_BYTES) : null;
+                byte[] left = keepsHeader ? Arrays.copyOf(value, StoredValue.HEADER_BYTES) : null;
                 removals.add(new RowChange(key, left));
                 unflushedKeys.add(key);
             }
@@ -208,21 +215,42 @@ final class InMemoryEngine implements Engine {
             if (durable.publishedLoadId() != current.publishedLoadId()) {
                 makeDurable();
             }
-            long from = current.generation();
-            List<RowChange> keptWrites = current.history().keptBy(publish.loadId());
+            long to = switch (publish.mode()) {
+                case MERGE, BEHIND -> current.generation();
+                case REPLACE -> publish.loadId();
+                case ROLLBACK -> publish.rollbackTo();
+            };
+            KeepRule.Rows target = switch (publish.mode()) {
+                case MERGE, BEHIND -> null;
+                case REPLACE -> rowsOf(fill(publish, staged));
+                case ROLLBACK -> rowsOf(kept(publish));
+            };
+            List<RowChange> keptWrites = current.history()
+                    .keptBy(publish.loadId(), new KeepRule(servingPeriods(), rowsOf(current.rows()), target));
+            WriteHistory recorded = history().after(publish, timeMs, current.generation(), to);
+            int mergedRows = target == null && current.countsWrites()
+                    ? read(staged).stream().mapToInt(List::size).sum()
+                    : 0;
+            ServingPeriods periods = ServingPeriods.after(publish, this, recorded, to, mergedRows);
             switch (publish.mode()) {
                 case MERGE, BEHIND -> ingest(publish, staged, keptWrites);
                 case REPLACE -> current = current.switchedTo(publish, publish.loadId(), fill(publish, staged));
                 case ROLLBACK -> current = current.switchedTo(publish, publish.rollbackTo(), kept(publish));
             }
-            WriteHistory recorded = history().after(publish, timeMs, from, current.generation());
             current = current.with(current.decree(), keptWrites, allowsBehind)
-                    .recorded(current.history().with(recorded))
+                    .recorded(current.history().with(recorded, periods))
                     .published(publish.loadId(), publish.epoch());
             discardPrepared();
         }
         current = current.with(decree, List.of());
         factory.reached(Step.TOKEN_WRITTEN);
+    }
+
+    private static KeepRule.Rows rowsOf(NavigableMap<byte[], byte[]> rows) {
+        return key -> {
+            byte[] value = rows.get(key);
+            return value == null || EngineState.isTombstone(value) ? null : value;
+        };
     }
 
     @Override

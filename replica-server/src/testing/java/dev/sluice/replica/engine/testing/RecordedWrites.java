@@ -1,6 +1,8 @@
 package dev.sluice.replica.engine.testing;
 
 import dev.sluice.replica.engine.EngineDigest;
+import dev.sluice.replica.engine.KeepRule;
+import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.ByteBuffer;
@@ -8,15 +10,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
  * The immutable write history of the in-memory engine.
  *
- * @param writes for each key, the time of its last write, followed by the value unless it was a delete
+ * @param writes by the key, followed by the time of the write: the value, which is empty for a delete
  */
-record RecordedWrites(WriteHistory state, NavigableMap<byte[], byte[]> writes) {
-    static final RecordedWrites NONE = new RecordedWrites(WriteHistory.NONE, EngineState.newRows());
+record RecordedWrites(WriteHistory state, ServingPeriods periods, NavigableMap<byte[], byte[]> writes) {
+    static final RecordedWrites NONE =
+            new RecordedWrites(WriteHistory.NONE, ServingPeriods.NONE, EngineState.newRows());
 
     RecordedWrites with(long timeMs, List<RowChange> rows) {
         if (!state.isRecording() || rows.isEmpty()) {
@@ -28,55 +32,79 @@ record RecordedWrites(WriteHistory state, NavigableMap<byte[], byte[]> writes) {
         for (RowChange row : rows) {
             byte[] value = row.value() == null ? new byte[0] : row.value();
             changed.put(
-                    row.key(),
-                    ByteBuffer.allocate(Long.BYTES + value.length)
+                    ByteBuffer.allocate(row.key().length + Long.BYTES)
+                            .put(row.key())
                             .putLong(next.clockMs())
-                            .put(value)
-                            .array());
+                            .array(),
+                    value);
         }
-        return new RecordedWrites(next, changed);
+        return new RecordedWrites(next, periods, changed);
     }
 
     /** Takes another state, and discards the writes that it does not reach. */
-    RecordedWrites with(WriteHistory next) {
+    RecordedWrites with(WriteHistory next, ServingPeriods nextPeriods) {
         NavigableMap<byte[], byte[]> left = EngineState.newRows();
         left.putAll(writes);
-        left.values().removeIf(entry -> !next.reaches(ByteBuffer.wrap(entry).getLong()));
-        return new RecordedWrites(next, left);
+        left.keySet().removeIf(entry -> !next.reaches(timeOf(entry)));
+        return new RecordedWrites(next, nextPeriods, left);
+    }
+
+    boolean has(byte[] key) {
+        return writes.keySet().stream().anyMatch(entry -> Arrays.equals(keyOf(entry), key));
     }
 
     /** The writes that the publish of the load keeps, in key order. */
-    List<RowChange> keptBy(long loadId) {
+    List<RowChange> keptBy(long loadId, KeepRule rule) {
+        NavigableMap<byte[], byte[]> last = EngineState.newRows();
+        for (byte[] entry : writes.keySet()) {
+            long timeMs = timeOf(entry);
+            if (state.isPinnedFor(loadId) && timeMs >= state.pinFromMs() && periods.showsWriteAt(timeMs)) {
+                last.put(keyOf(entry), entry);
+            }
+        }
         List<RowChange> kept = new ArrayList<>();
-        writes.forEach((key, entry) -> {
-            if (state.isPinnedFor(loadId) && ByteBuffer.wrap(entry).getLong() >= state.pinFromMs()) {
-                kept.add(new RowChange(
-                        key, entry.length == Long.BYTES ? null : Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+        last.forEach((key, entry) -> {
+            byte[] value = Objects.requireNonNull(writes.get(entry));
+            RowChange change = rule.keep(new RowChange(key, value.length == 0 ? null : value), timeOf(entry));
+            if (change != null) {
+                kept.add(change);
             }
         });
         return kept;
     }
 
+    private static byte[] keyOf(byte[] entry) {
+        return Arrays.copyOf(entry, entry.length - Long.BYTES);
+    }
+
+    private static long timeOf(byte[] entry) {
+        return ByteBuffer.wrap(entry).getLong(entry.length - Long.BYTES);
+    }
+
     EngineDigest digest() {
+        // Replicas that keep different generations have different periods.
         ByteBuffer bytes = ByteBuffer.allocate(size());
-        writeTo(bytes);
+        new RecordedWrites(state, ServingPeriods.NONE, writes).writeTo(bytes);
         CRC32C crc = new CRC32C();
         crc.update(bytes.flip());
         return new EngineDigest(Long.toHexString(crc.getValue()), writes.size());
     }
 
     int size() {
-        return Integer.BYTES + state.encode().length + EngineState.size(writes);
+        return 2 * Integer.BYTES + state.encode().length + periods.encode().length + EngineState.size(writes);
     }
 
     void writeTo(ByteBuffer bytes) {
-        byte[] encoded = state.encode();
-        EngineState.put(bytes.putInt(encoded.length).put(encoded), writes);
+        for (byte[] encoded : List.of(state.encode(), periods.encode())) {
+            bytes.putInt(encoded.length).put(encoded);
+        }
+        EngineState.put(bytes, writes);
     }
 
     static RecordedWrites readFrom(ByteBuffer bytes) {
-        byte[] encoded = new byte[bytes.getInt()];
-        bytes.get(encoded);
-        return new RecordedWrites(WriteHistory.decode(encoded), EngineState.nextRows(bytes));
+        return new RecordedWrites(
+                WriteHistory.decode(EngineState.next(bytes)),
+                ServingPeriods.decode(EngineState.next(bytes)),
+                EngineState.nextRows(bytes));
     }
 }

@@ -1,0 +1,49 @@
+package dev.sluice.replica.engine;
+
+import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.mutation.Change.RowChange;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what a publish writes for an entry of the {@link WriteHistory}. A merge does not update the history, so an entry from before a
+ * merge is compared with the current row. All replicas get the same result, because an expired row keeps its header while the history
+ * has its key.
+ *
+ * @param current the rows before the publish
+ * @param target the rows that a switch makes current; null for a merge
+ */
+public record KeepRule(
+        ServingPeriods periods, Rows current, @Nullable Rows target) {
+    /** The stored rows of a generation. */
+    public interface Rows {
+        /** The stored value, even if it has expired or is a tombstone. */
+        byte @Nullable [] find(byte[] key);
+    }
+
+    /** What to write for the last write of a key among those that {@link ServingPeriods#showsWriteAt} accepts; null for nothing. */
+    public @Nullable RowChange keep(RowChange write, long timeMs) {
+        boolean isExact = timeMs >= periods.exactSinceMs();
+        if (isExact && timeMs >= periods.lastMergeMs()) {
+            return write;
+        }
+        byte[] row = current.find(write.key());
+        if (target == null || !isExact) {
+            // The key keeps its visible state, so that a merge changes no key outside its set.
+            return new RowChange(write.key(), row);
+        }
+        if (isResultOf(write.value(), row)) {
+            return write;
+        }
+        // Without a row, the next publish would take the overwritten delete for a visible one.
+        return write.value() == null && target.find(write.key()) == null
+                ? new RowChange(write.key(), DeletionMark.value())
+                : null;
+    }
+
+    private static boolean isResultOf(byte @Nullable [] written, byte @Nullable [] row) {
+        return Arrays.equals(written, row)
+                || (written != null && Arrays.equals(Arrays.copyOf(written, StoredValue.HEADER_BYTES), row));
+    }
+}

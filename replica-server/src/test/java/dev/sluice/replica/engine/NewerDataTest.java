@@ -1,0 +1,353 @@
+package dev.sluice.replica.engine;
+
+import static dev.sluice.replica.engine.EngineContract.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.testing.NewerDataOracle;
+import dev.sluice.replica.mutation.Change;
+import dev.sluice.replica.mutation.Change.HistoryMark;
+import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.replica.mutation.Change.Rows;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * B.30, B.31: seeded writes, loads and rollbacks on RocksDB, against the {@link NewerDataOracle}. One replica crashes, learns and removes
+ * expired rows, and the other does none of that.
+ */
+final class NewerDataTest {
+    private static final int STEPS = 14;
+    private static final int KEYS = 8;
+    private static final int EXPIRY_NOW = 1_000;
+    private static final int EXPIRED = EXPIRY_NOW - 1;
+    private static final long PUBLISH_TIME_MS = (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + EXPIRY_NOW) * 1000;
+
+    @TempDir
+    Path parent;
+
+    static LongStream seeds() {
+        Long one = Long.getLong("sluice.seed");
+        long first = Long.getLong("sluice.seeds.first", 0);
+        return one == null
+                ? LongStream.range(first, first + Integer.getInteger("sluice.seeds", 36))
+                : LongStream.of(one);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void noLoadOrRollbackUndoesNewerData(long seed) throws InterruptedException {
+        try (Run run = new Run(seed)) {
+            run.play();
+        }
+    }
+
+    private record Value(String text, boolean hasExpired) {}
+
+    private record Logged(long timeMs, Change change, List<Path> staged) {}
+
+    private final class Run implements AutoCloseable {
+        private final SplittableRandom random;
+        /** A stream of its own, because the number of an engine's steps can vary. */
+        private final SplittableRandom faults;
+
+        private final boolean allowsBehind;
+        private final int keptMax;
+        private final RocksEngineFactory crashing = new RocksEngineFactory(EngineOptions.DEFAULT, step -> mayCrash());
+        private final RocksEngineFactory steady = new RocksEngineFactory(EngineOptions.DEFAULT);
+        private final NewerDataOracle<Value> oracle = new NewerDataOracle<>();
+        private final List<Logged> log = new ArrayList<>();
+        private final List<String> steps = new ArrayList<>();
+        /** The current generation, followed by the kept ones, most recently served first. */
+        private final List<Long> generations = new ArrayList<>(List.of(0L));
+
+        private final Engine primary;
+        private Engine engine;
+        private Path directory = parent.resolve("engine");
+        private long clockMs = 1_000_000;
+        private long loadId;
+        /** When the last replace was published; 0 if a merge or a rollback has followed it. */
+        private long replacedAtMs;
+
+        private boolean isWrittenSinceReplace;
+        private boolean mayCrash;
+
+        Run(long seed) {
+            random = new SplittableRandom(seed);
+            faults = random.split();
+            allowsBehind = random.nextInt(3) == 0;
+            keptMax = random.nextInt(1, 4);
+            steps.add("-Dsluice.seed=" + seed);
+            engine = crashing.open(directory, allowsBehind);
+            primary = steady.open(parent.resolve("primary"), allowsBehind);
+        }
+
+        void play() throws InterruptedException {
+            mark(true, 0, 0, 0);
+            for (int step = 0; step < STEPS; step++) {
+                write();
+                int choice = random.nextInt(40);
+                if (choice == 0) {
+                    steps.add("restart the history");
+                    mark(false, 0, 0, 0);
+                    write();
+                    mark(true, 0, 0, 0);
+                } else if (choice < 4) {
+                    steps.add("trim");
+                    mark(true, clockMs - random.nextInt(2_000, 20_000), 0, 0);
+                }
+                if (generations.size() > 1 && random.nextInt(5) < 2) {
+                    rollBack();
+                } else if (random.nextBoolean()) {
+                    load(LoadMode.REPLACE);
+                } else {
+                    load(allowsBehind && random.nextBoolean() ? LoadMode.BEHIND : LoadMode.MERGE);
+                }
+            }
+        }
+
+        private void write() throws InterruptedException {
+            for (int left = random.nextInt(-1, 3); left > 0; left--) {
+                Map<String, @Nullable Value> values = randomRows(2, "write");
+                // Sometimes earlier than the last, as after a failover.
+                long timeMs = clockMs + random.nextInt(-500, 2_000);
+                clockMs = Math.max(clockMs, timeMs);
+                long recordedMs = primary.history().isRecording()
+                        ? Math.max(timeMs, primary.history().clockMs())
+                        : 0;
+                steps.add("at " + recordedMs + ": " + values);
+                List<RowChange> rows = new ArrayList<>();
+                values.forEach((key, value) -> {
+                    oracle.write(key, value, recordedMs);
+                    rows.add(new RowChange(bytes(key), value == null ? null : stored(value)));
+                });
+                isWrittenSinceReplace = true;
+                append(new Logged(timeMs, new Rows(rows), List.of()));
+            }
+        }
+
+        private Map<String, @Nullable Value> randomRows(int count, String origin) {
+            Map<String, @Nullable Value> rows = new TreeMap<>();
+            for (int i = 0; i < count; i++) {
+                Value value = new Value(origin + log.size(), random.nextInt(4) == 0);
+                rows.put("k" + random.nextInt(KEYS), random.nextInt(3) == 0 ? null : value);
+            }
+            return rows;
+        }
+
+        private byte[] stored(Value value) {
+            return StoredValue.of(
+                    value.hasExpired() ? EXPIRED : StoredValue.NEVER,
+                    StoredValue.timetagOf(log.size()),
+                    bytes(value.text()));
+        }
+
+        private void load(LoadMode mode) throws InterruptedException {
+            Map<String, @Nullable Value> set = randomRows(random.nextInt(4) * 2, "load");
+            List<RowChange> rows = new ArrayList<>();
+            set.forEach((key, value) ->
+                    rows.add(new RowChange(bytes(key), value == null ? Tombstone.value() : stored(value))));
+            Publish publish = new Publish(++loadId, mode, loadId, "", PUBLISH_TIME_MS);
+            List<Path> staged = rows.isEmpty() ? List.of() : List.of(Ssts.write(parent.resolve(loadId + ".sst"), rows));
+            long asOf = NewerDataOracle.NO_TIME;
+            if (mode != LoadMode.BEHIND && random.nextInt(4) > 0) {
+                asOf = random.nextLong(primary.history().sinceMs(), clockMs + 2);
+                mark(true, 0, loadId, asOf);
+            }
+            stage(publish, staged, true);
+            if (asOf != NewerDataOracle.NO_TIME && random.nextInt(10) == 0) {
+                mark(true, 0, 0, 0);
+                asOf = NewerDataOracle.NO_TIME;
+            }
+            steps.add(mode + " " + loadId + (asOf == NewerDataOracle.NO_TIME ? "" : " as of " + asOf) + ": " + set);
+            if (mode == LoadMode.REPLACE) {
+                oracle.replace(loadId, set, asOf);
+                generations.add(0, loadId);
+            } else if (mode == LoadMode.MERGE) {
+                oracle.merge(set, asOf);
+            } else {
+                oracle.mergeBehind(set, Value::hasExpired);
+            }
+            publish(publish, staged);
+        }
+
+        private void rollBack() throws InterruptedException {
+            int age = random.nextInt(3) > 0 ? 1 : random.nextInt(1, generations.size());
+            long target = generations.get(age);
+            RollbackCheck check = RollbackCheck.of(primary, target);
+            assertThat(RollbackCheck.of(engine, target)).as(this::describe).isEqualTo(check);
+            boolean hidesNothing = check.writes() + check.mergedRows() == 0;
+            if (age == 1 && replacedAtMs != 0) {
+                // The ordinary case must not be refused.
+                assertThat(hidesNothing).as(this::describe).isEqualTo(!isWrittenSinceReplace);
+                assertThat(check.refusal() == null)
+                        .as(this::describe)
+                        .isEqualTo(primary.history().sinceMs() <= replacedAtMs);
+            }
+            String flag = List.of("", "--keep-writes", "--keep-writes", "--hide-writes")
+                    .get(random.nextInt(4));
+            boolean keeps = flag.equals("--keep-writes");
+            if ((flag.isEmpty() && !hidesNothing) || (keeps && check.refusal() != null)) {
+                steps.add("refused: roll back to " + target + " " + flag);
+                return;
+            }
+            Publish publish = new Publish(++loadId, LoadMode.ROLLBACK, loadId, Long.toString(target));
+            if (keeps) {
+                mark(true, 0, loadId, check.keepFromMs());
+            }
+            stage(publish, List.of(), !flag.isEmpty());
+            steps.add("roll back to " + target + " " + flag);
+            if (!flag.equals("--hide-writes")) {
+                assertThat(oracle.mergedRowsLackedBy(target)).as(this::describe).isEmpty();
+            }
+            if (flag.isEmpty()) {
+                assertThat(oracle.writesLackedBy(target)).as(this::describe).isEmpty();
+            }
+            oracle.rollBack(target, keeps);
+            generations.add(0, generations.remove(age));
+            publish(publish, List.of());
+        }
+
+        private void stage(Publish publish, List<Path> staged, boolean mayWrite) throws InterruptedException {
+            for (int left = random.nextInt(3); left > 0; left--) {
+                switch (random.nextInt(5)) {
+                    case 0 -> engine.discardPrepared();
+                    case 1, 2 -> survive(() -> engine.stagePublish(publish, staged, bytes -> {}));
+                    default -> survive(() -> engine.preparePublish(publish, staged));
+                }
+                if (mayWrite && random.nextBoolean()) {
+                    write();
+                }
+            }
+        }
+
+        private void publish(Publish publish, List<Path> staged) throws InterruptedException {
+            append(publish.trackingPeriods(), staged);
+            replacedAtMs =
+                    publish.mode() == LoadMode.REPLACE ? primary.history().clockMs() : 0;
+            isWrittenSinceReplace = false;
+            // Replicas drop generations at different moments.
+            while (generations.size() > keptMax + 1) {
+                long dropped = generations.remove(keptMax + 1);
+                primary.dropGeneration(dropped);
+                if (faults.nextBoolean()) {
+                    engine.dropGeneration(dropped);
+                }
+            }
+        }
+
+        private void mark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs)
+                throws InterruptedException {
+            append(new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs).trackingPeriods(), List.of());
+        }
+
+        private void append(Change change, List<Path> staged) throws InterruptedException {
+            append(new Logged(clockMs + random.nextInt(-10, 10), change, staged));
+            clockMs = Math.max(clockMs, primary.history().clockMs());
+        }
+
+        private void append(Logged mutation) throws InterruptedException {
+            log.add(mutation);
+            replay(primary);
+            survive(() -> replay(engine));
+            int fault = faults.nextInt(60);
+            if (fault == 0) {
+                directory = parent.resolve("learner-" + log.size());
+                engine.checkpoint(directory);
+                reopen();
+            } else if (fault < 4) {
+                survive(engine::flush);
+            } else if (fault < 20) {
+                engine.removeExpired(
+                        IntStream.range(0, KEYS)
+                                .mapToObj(key -> bytes("k" + key))
+                                .toList(),
+                        EXPIRY_NOW);
+            }
+            Map<String, String> expected = new TreeMap<>();
+            oracle.states().forEach((key, value) -> {
+                if (value != null && !value.hasExpired()) {
+                    expected.put(key, value.text());
+                }
+            });
+            assertThat(liveRows(primary)).as(this::describe).isEqualTo(expected);
+            assertThat(liveRows(engine)).as(this::describe).isEqualTo(expected);
+            assertThat(engine.historyDigest()).as(this::describe).isEqualTo(primary.historyDigest());
+        }
+
+        private String describe() {
+            return String.join("\n", steps) + "\n";
+        }
+
+        private Map<String, String> liveRows(Engine from) {
+            Map<String, String> rows = new TreeMap<>();
+            for (int key = 0; key < KEYS; key++) {
+                byte[] value = from.get(bytes("k" + key));
+                if (value != null && !StoredValue.hasExpired(value, EXPIRY_NOW)) {
+                    rows.put("k" + key, new String(StoredValue.userData(value), UTF_8));
+                }
+            }
+            return rows;
+        }
+
+        private void replay(Engine target) {
+            for (long decree = target.appliedDecree() + 1; decree <= log.size(); decree++) {
+                Logged next = log.get((int) decree - 1);
+                if (next.change() instanceof Publish publish) {
+                    target.publish(decree, next.timeMs(), publish, next.staged());
+                } else if (next.change() instanceof HistoryMark mark) {
+                    target.markHistory(decree, next.timeMs(), mark);
+                } else if (next.change() instanceof Rows rows) {
+                    target.apply(decree, next.timeMs(), rows.rows());
+                }
+            }
+        }
+
+        /** Runs the work, which may crash at any step, and then recovers like a restarted replica. */
+        private void survive(Runnable work) throws InterruptedException {
+            mayCrash = faults.nextInt(log.get(log.size() - 1).change() instanceof Publish ? 2 : 8) == 0;
+            try {
+                work.run();
+                mayCrash = false;
+            } catch (CrashScript.CrashException e) {
+                mayCrash = false;
+                reopen();
+            }
+        }
+
+        private void mayCrash() {
+            if (mayCrash && faults.nextInt(5) == 0) {
+                throw new CrashScript.CrashException();
+            }
+        }
+
+        private void reopen() throws InterruptedException {
+            engine.close();
+            assertThat(engine.awaitClosed(20_000)).isTrue();
+            engine = crashing.open(directory, allowsBehind);
+            replay(engine);
+        }
+
+        @Override
+        public void close() {
+            engine.close();
+            primary.close();
+            crashing.close();
+            steady.close();
+        }
+    }
+}

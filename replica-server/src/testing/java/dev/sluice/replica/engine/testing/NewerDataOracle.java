@@ -1,0 +1,139 @@
+package dev.sluice.replica.engine.testing;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What users are promised about loads and rollbacks. For each generation and key, it keeps the visible value and its origin. It knows
+ * nothing about write histories, pins, trims or periods. A null value is a deleted key.
+ *
+ * @param <V> the values of rows
+ */
+public final class NewerDataOracle<V> {
+    /** The as-of time of a load that has none. */
+    public static final long NO_TIME = Long.MAX_VALUE;
+
+    private final Map<Long, Generation<V>> generations = new HashMap<>();
+    private Generation<V> current = new Generation<>();
+    private long changes;
+
+    private enum Origin {
+        CLIENT,
+        MERGE,
+        REPLACE
+    }
+
+    /** One change of one key. The number tells it from an equal change. */
+    private record Change<V>(
+            long number, String key, @Nullable V value, Origin origin) {}
+
+    private static final class Generation<V> {
+        private final Map<String, Change<V>> visible = new TreeMap<>();
+        /** When a client last wrote each key, unless that write was hidden. */
+        private final Map<String, Long> writtenAt = new HashMap<>();
+        /** The changes that it shows, or that it has overwritten or replaced. */
+        private final Set<Change<V>> received = new HashSet<>();
+
+        private void apply(Change<V> change) {
+            visible.put(change.key(), change);
+            received.add(change);
+        }
+    }
+
+    /** An empty app, whose generation is 0. */
+    public NewerDataOracle() {
+        generations.put(0L, current);
+    }
+
+    /** The visible state of each key that the current generation knows. */
+    public Map<String, @Nullable V> states() {
+        Map<String, @Nullable V> states = new TreeMap<>();
+        current.visible.forEach((key, change) -> states.put(key, change.value()));
+        return states;
+    }
+
+    /** A client's put or delete. */
+    public void write(String key, @Nullable V value, long time) {
+        current.apply(new Change<>(++changes, key, value, Origin.CLIENT));
+        current.writtenAt.put(key, time);
+    }
+
+    /** A key of the set keeps its state if a client wrote it since the as-of time. */
+    public void merge(Map<String, ? extends @Nullable V> set, long asOf) {
+        set.forEach((key, value) -> {
+            if (current.writtenAt.getOrDefault(key, Long.MIN_VALUE) < asOf) {
+                current.apply(new Change<>(++changes, key, value, Origin.MERGE));
+            }
+        });
+    }
+
+    /** Rows and deletes take precedence over the set, but expired rows do not. */
+    public void mergeBehind(Map<String, ? extends @Nullable V> set, Predicate<V> hasExpired) {
+        set.forEach((key, value) -> {
+            Change<V> existing = current.visible.get(key);
+            if (existing == null || (existing.value() != null && hasExpired.test(existing.value()))) {
+                current.apply(new Change<>(++changes, key, value, Origin.MERGE));
+            }
+        });
+    }
+
+    /** The set's rows, plus the visible client writes since the as-of time. */
+    public void replace(long generation, Map<String, ? extends @Nullable V> set, long asOf) {
+        Generation<V> next = new Generation<>();
+        next.received.addAll(current.received);
+        set.forEach((key, value) -> next.apply(new Change<>(++changes, key, value, Origin.REPLACE)));
+        current.writtenAt.forEach((key, time) -> {
+            if (time >= asOf) {
+                next.writtenAt.put(key, time);
+                Change<V> change = current.visible.get(key);
+                if (change != null && change.origin() == Origin.CLIENT) {
+                    next.apply(change);
+                }
+            }
+        });
+        generations.put(generation, next);
+        current = next;
+    }
+
+    /** The keys whose visible client write the generation never received. */
+    public Set<String> writesLackedBy(long generation) {
+        return lackedBy(generation, Origin.CLIENT).keySet();
+    }
+
+    /** The keys whose visible state was merged, and which the generation never received. */
+    public Set<String> mergedRowsLackedBy(long generation) {
+        return lackedBy(generation, Origin.MERGE).keySet();
+    }
+
+    private Map<String, Change<V>> lackedBy(long generation, Origin origin) {
+        Map<String, Change<V>> lacked = new TreeMap<>(current.visible);
+        lacked.values()
+                .removeIf(change -> change.origin() != origin
+                        || require(generation).received.contains(change));
+        return lacked;
+    }
+
+    /** The target's rows, and optionally the visible client writes that it never received. */
+    public void rollBack(long generation, boolean keepsWrites) {
+        Generation<V> target = require(generation);
+        if (keepsWrites) {
+            lackedBy(generation, Origin.CLIENT).forEach((key, change) -> {
+                // A write stands for the earlier changes of its key.
+                current.received.stream().filter(each -> each.key().equals(key)).forEach(target.received::add);
+                target.apply(change);
+                target.writtenAt.put(key, Objects.requireNonNull(current.writtenAt.get(key)));
+            });
+        }
+        current = target;
+    }
+
+    private Generation<V> require(long generation) {
+        return Objects.requireNonNull(generations.get(generation), () -> "generation " + generation);
+    }
+}
