@@ -37,6 +37,26 @@ enum BulkLoadControlType {
     BLC_FORCE_CANCEL = 3
 }
 
+// How the export of a replace, which has an as-of time, relates to the data that its app serves.
+enum ExportOrder {
+    NEWER = 0,       // or nothing is known about the data
+    OLDER = 1,
+    SERVED = 2,      // only with ifNewer: the same as-of time and content
+    SAME_TIME = 3    // only with ifNewer: the same as-of time, and other or unknown content
+}
+
+// Describes the export of a replace that has an as-of time.
+struct ExportCheck {
+    1: bool ifNewer;                 // only a NEWER export is loaded. An older server would skip this, so it needs format version 8
+    2: string content = "";          // identifies the rows; empty: the set's manifests do, if the meta leader reads them
+    3: i64 expiresAtMs;              // when the last row expires; 0 if never or unknown
+}
+
+struct ExportVerdict {
+    1: ExportOrder order = ExportOrder.NEWER;
+    2: string message = "";
+}
+
 struct StartBulkLoadRequest {
     1: string appName = "";
     2: string clusterName = "";      // second path element of the remote layout
@@ -54,6 +74,7 @@ struct StartBulkLoadRequest {
     1007: optional bool hold;         // the staged load waits for RPC_CM_PUBLISH_BULK_LOAD
     1020: optional i64 asOfMs;        // client writes at or after this Unix time win over the loaded rows
     1021: optional bool keepWrites;   // with ROLLBACK: client writes stay visible
+    1040: optional ExportCheck exportCheck;
 }
 
 struct StartBulkLoadResponse {
@@ -63,6 +84,7 @@ struct StartBulkLoadResponse {
     1001: optional i32 appId;
     1002: optional i64 loadId;
     1005: optional bool sizeGuarded;  // the size guard has yet to accept the load
+    1040: optional ExportVerdict verdict; // with SERVED, no load has started
 }
 
 struct ControlBulkLoadRequest {
@@ -185,6 +207,8 @@ struct QueryLoadTargetRequest {
     2: optional string place;        // an absolute path or URI to look up; empty: the cluster's default root
     3: optional string probe;        // a file below the place, which the meta leader must be able to find
     4: optional map<string, string> envs; // to validate, and to compare with those of the app
+    5: optional i64 asOfMs;          // with exportCheck: asks for a verdict
+    6: optional ExportCheck exportCheck;
 }
 
 // A directory in one of the cluster's block stores.
@@ -215,10 +239,15 @@ struct QueryLoadTargetResponse {
     8: i32 replicaCountOfNewApp;
     9: i32 liveNodes;
     10: list<TargetLoad> loads = []; // the app's known loads, newest first
-    11: list<string> setsInUse = []; // the directories of sets with this name that a load of any app still needs
+    11: list<string> setsInUse = []; // the directories of sets with this name that a load of any app still needs,
+                                     // or from which a renamed app was last replaced
     12: optional StoreDirectory directory;
     13: bool keepsWrites;            // the app has a write history
     14: i32 replicaCount;            // 0 if the app does not exist
     15: optional i32 minSizePercent; // the app's env
     16: list<string> differingEnvs = []; // the names of the request's envs that the app lacks or has with another value
+    17: optional ExportVerdict verdict; // absent while a load or rollback is about to change the data
+    18: bool hasAllLoads;            // a load that is not in loads was not of this app, or precedes the history
+    19: optional i32 replicaCountMax;
+    20: i32 knownNodes;              // liveNodes, and the servers that are down but not draining
 }

@@ -4,6 +4,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.OperationId;
+import dev.sluice.client.OperationTracker.Forecast;
 import dev.sluice.client.OperationTracker.StartedLoad;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.JsonText;
@@ -14,11 +15,15 @@ import dev.sluice.common.view.CountFormat;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -215,19 +220,27 @@ final class LoadCommands {
                     required("root_path", rootPath),
                     ingestBehind ? LoadMode.BEHIND : chosen,
                     priority.value());
+            ExportCheck check = new ExportCheck().setIfNewer(conditions.isIfNewer());
             if (dryRun) {
-                return attempt(
-                        session,
-                        json,
-                        "start",
-                        () -> session.admin().forecastBulkLoad(source, conditions.conditions()));
+                return attempt(session, json, "start", () -> {
+                    Forecast forecast = session.tracker().forecast(source, conditions.conditions(), check);
+                    warnIfOlder(forecast.verdict());
+                    return forecast.text();
+                });
             }
             StartedLoad load;
             try {
-                load = session.tracker().start(source, conditions.conditions());
+                load = session.tracker().start(source, conditions.conditions(), check);
             } catch (ClientException e) {
                 return refused(session, json, "start", e);
             }
+            if (load.verdict().getOrder() == ExportOrder.SERVED) {
+                String message = load.verdict().getMessage();
+                session.printMessage(
+                        json, message, new TreeMap<>(Map.of("result", "already_served", "message", message)));
+                return Shell.DONE;
+            }
+            warnIfOlder(load.verdict());
             if (load.isSizeGuarded() && !watch) {
                 LoadStatus verdict = awaitSizeGuard(load.id());
                 if (verdict.status() == BulkLoadStatus.BLS_FAILED) {
@@ -253,6 +266,13 @@ final class LoadCommands {
                 session.printMessage(json, started + ", load id " + loadId, fields);
             } else {
                 session.printMessage(json, started);
+            }
+        }
+
+        private void warnIfOlder(ExportVerdict verdict) {
+            if (verdict.getOrder() == ExportOrder.OLDER) {
+                session.err().println("WARNING: " + verdict.getMessage());
+                session.err().flush();
             }
         }
 

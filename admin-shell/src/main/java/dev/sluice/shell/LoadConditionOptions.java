@@ -44,6 +44,18 @@ public final class LoadConditionOptions {
             })
     private @Nullable Instant asOf;
 
+    @Option(
+            names = "--if-newer",
+            description = {
+                "With --mode replace and --as-of: refuse an export that is not newer than",
+                "the app's data, and succeed without loading if the app already serves it."
+            })
+    private boolean ifNewer;
+
+    public boolean isIfNewer() {
+        return ifNewer;
+    }
+
     /** The threshold of the size guard that the options set: 0 with {@code --force}. */
     public OptionalInt minSizePercent() {
         if (force) {

@@ -75,13 +75,7 @@ public final class ShellCommand implements Callable<Integer> {
             session.use(app, 0);
             Shell shell = new Shell(session);
             int code = commands.isEmpty() ? runInput(shell) : runAll(shell, commands);
-            // Both layers hide write errors, such as a full disk behind a redirection.
-            if (code == Shell.DONE && (session.out().checkError() || System.out.checkError())) {
-                session.err().println("ERROR: the output is incomplete, because standard output cannot be written");
-                session.err().flush();
-                return Shell.FAILED;
-            }
-            return code;
+            return StandardOutput.checked(code, session.out(), session.err());
         } catch (IllegalArgumentException | ConfigException e) {
             spec.commandLine().getErr().println("ERROR: " + e.getMessage());
             return Shell.WRONG_USE;

@@ -68,6 +68,7 @@ import dev.sluice.wire.bulkload.ClearBulkLoadStateRequest;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
 import dev.sluice.wire.bulkload.ControlBulkLoadResponse;
+import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PublishBulkLoadRequest;
 import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
@@ -683,11 +684,18 @@ public final class AsyncAdminClient {
      * cluster has not been upgraded to a release that enforces them. The size guard's verdict is the result of the load.
      */
     public CompletableFuture<Void> startBulkLoad(LoadSource source, LoadConditions conditions) {
-        return sendLoad(source, conditions).thenAccept(reply -> {});
+        return sendLoad(source, conditions, new ExportCheck(), false).thenAccept(reply -> {});
     }
 
-    CompletableFuture<StartBulkLoadResponse> sendLoad(LoadSource source, LoadConditions conditions) {
-        return start("start bulk load of app '" + source.app() + "'", conditions.applyTo(request(source)));
+    CompletableFuture<StartBulkLoadResponse> sendLoad(
+            LoadSource source, LoadConditions conditions, ExportCheck check, boolean isDryRun) {
+        StartBulkLoadRequest request = conditions.applyTo(request(source));
+        if (check.isIfNewer() || request.isSetAsOfMs()) {
+            request.setExportCheck(check);
+        }
+        return isDryRun
+                ? start("dry run of a bulk load of app '" + source.app() + "'", request.setDryRun(true))
+                : start("start bulk load of app '" + source.app() + "'", request);
     }
 
     /**
@@ -703,10 +711,7 @@ public final class AsyncAdminClient {
 
     /** Performs a dry run that also checks the conditions. Fails with {@code ERR_INVALID_DATA} if the size guard would reject the load. */
     public CompletableFuture<String> forecastBulkLoad(LoadSource source, LoadConditions conditions) {
-        return start(
-                        "dry run of a bulk load of app '" + source.app() + "'",
-                        conditions.applyTo(request(source)).setDryRun(true))
-                .thenApply(StartBulkLoadResponse::getHintMsg);
+        return sendLoad(source, conditions, new ExportCheck(), true).thenApply(StartBulkLoadResponse::getHintMsg);
     }
 
     private static StartBulkLoadRequest request(LoadSource source) {

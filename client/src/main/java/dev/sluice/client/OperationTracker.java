@@ -10,9 +10,12 @@ import dev.sluice.wire.admin.QueryManualCompactRequest;
 import dev.sluice.wire.admin.QueryManualCompactResponse;
 import dev.sluice.wire.admin.StartBackupAppResponse;
 import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
+import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +29,8 @@ import java.util.function.Supplier;
  * <p>Internal: it is public for the shell only. Calls block, and a returned query belongs to one thread.
  */
 public final class OperationTracker {
+    private static final int IF_NEWER_SINCE = 8;
+
     private final AsyncAdminClient admin;
 
     /** The progress of a manual compaction, with the current name of its app. */
@@ -40,16 +45,49 @@ public final class OperationTracker {
     }
 
     public OperationId startLoad(LoadSource source, LoadConditions conditions) {
-        return start(source, conditions).id();
+        return start(source, conditions, new ExportCheck()).id();
     }
 
-    /** A load that has started, and whether the size guard applies to it. */
-    public record StartedLoad(OperationId id, boolean isSizeGuarded) {}
+    /** A load that has started, unless the verdict is that its export is served, and whether the size guard applies to it. */
+    public record StartedLoad(OperationId id, boolean isSizeGuarded, ExportVerdict verdict) {}
 
-    public StartedLoad start(LoadSource source, LoadConditions conditions) {
-        StartBulkLoadResponse reply = await(admin.sendLoad(source, conditions));
+    /** With {@code ifNewer}, fails with {@code ERR_VERSION_OUTDATED} unless the export is newer or served. */
+    public StartedLoad start(LoadSource source, LoadConditions conditions, ExportCheck check) {
+        StartBulkLoadResponse reply = send(source, conditions, check, false);
         return new StartedLoad(
-                new OperationId(source.app(), reply.getAppId(), reply.getLoadId()), reply.isSizeGuarded());
+                new OperationId(source.app(), reply.getAppId(), reply.getLoadId()),
+                reply.isSizeGuarded(),
+                verdictOf(reply));
+    }
+
+    /** What a load would do. */
+    public record Forecast(String text, ExportVerdict verdict) {}
+
+    /** The dry run of {@link #start}. */
+    public Forecast forecast(LoadSource source, LoadConditions conditions, ExportCheck check) {
+        StartBulkLoadResponse reply = send(source, conditions, check, true);
+        return new Forecast(reply.getHintMsg(), verdictOf(reply));
+    }
+
+    private StartBulkLoadResponse send(
+            LoadSource source, LoadConditions conditions, ExportCheck check, boolean isDryRun) {
+        if (check.isIfNewer()) {
+            // An older meta server would ignore the condition. The format never falls, so none can become the leader
+            // later.
+            int format =
+                    await(admin.query(new QueryLoadTargetRequest(source.app()))).getFormat();
+            if (format < IF_NEWER_SINCE) {
+                throw new ClientException(
+                        ErrorCode.ERR_INVALID_STATE,
+                        "--if-newer needs format version " + IF_NEWER_SINCE + ", but the cluster writes " + format
+                                + ": finish the upgrade (see cluster_info)");
+            }
+        }
+        return await(admin.sendLoad(source, conditions, check, isDryRun));
+    }
+
+    private static ExportVerdict verdictOf(StartBulkLoadResponse reply) {
+        return reply.isSetVerdict() ? reply.getVerdict() : new ExportVerdict();
     }
 
     /** Loads that are approved or published. The note is empty unless they were published before. */

@@ -12,6 +12,7 @@ import dev.sluice.dist.logging.QuietLogbackProvider;
 import dev.sluice.shell.ColoredHelp;
 import dev.sluice.shell.EmptyPathCheck;
 import dev.sluice.shell.ShellCommand;
+import dev.sluice.shell.StandardOutput;
 import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
 import java.io.IOException;
@@ -92,7 +93,8 @@ public final class Sluice {
                 .setExecutionExceptionHandler(new Failed())
                 .setParameterExceptionHandler(new WronglyUsed());
         try {
-            return root.execute(Arguments.expand(root, Path.of(""), args));
+            int exitCode = root.execute(Arguments.expand(root, Path.of(""), args));
+            return StandardOutput.checked(exitCode, root.getOut(), root.getErr());
         } catch (ParameterException e) {
             return new WronglyUsed().handleParseException(e, args);
         }

@@ -48,6 +48,19 @@ final class SluiceTest {
         }
     }
 
+    @Test
+    void aCommandFailsIfItsOutputCannotBeWritten() {
+        for (String[] words : List.of(new String[] {"version"}, new String[] {"load", "--help"})) {
+            PrintWriter closed = new PrintWriter(new StringWriter());
+            closed.close();
+            CommandLine root =
+                    LazyCommandLine.of(Sluice.class, words).setOut(closed).setErr(new PrintWriter(errors));
+
+            assertThat(Sluice.run(root, words)).isEqualTo(1);
+        }
+        assertThat(errors.toString().lines()).hasSize(2).allMatch(line -> line.contains("standard output"));
+    }
+
     private String outputOfUsageError(String... words) {
         StringWriter out = new StringWriter();
         CommandLine root = LazyCommandLine.of(Sluice.class, words)

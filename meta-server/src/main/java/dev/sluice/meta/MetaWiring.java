@@ -276,6 +276,7 @@ public record MetaWiring(
                         world.storeThreads(),
                         config.get(MetaOptions.DEFAULT_ROOT),
                         new AppCreation(live, config, care)::defaultReplicaCount,
+                        () -> config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT),
                         live::aliveCount,
                         AppEnvs::findUnknownOrInvalid)
                 .register(gate);

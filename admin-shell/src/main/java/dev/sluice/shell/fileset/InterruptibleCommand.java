@@ -6,6 +6,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.shell.ConsoleCheck;
 import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.StandardOutput;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -34,8 +35,7 @@ public interface InterruptibleCommand {
                 if (!System.out.checkError()) {
                     return exitCode;
                 }
-                failure = "ERROR: the command ran to its end, but its report could not be written to standard output,"
-                        + " which is closed or full";
+                failure = "ERROR: " + StandardOutput.FAILURE;
             } catch (SourceException | IOException | UncheckedIOException | OutOfMemoryError e) {
                 failure = "ERROR: " + describe(e);
             } catch (StoppedException e) {

@@ -25,7 +25,7 @@ final class FileFingerprinter implements AutoCloseable {
     private final List<Path> files;
     private final Function<Path, String> names;
     private final List<Map<String, Object>> versions;
-    private final FutureTask<Optional<String>> first;
+    private final FutureTask<Optional<InputIdentity>> first;
 
     FileFingerprinter(List<Path> files, Function<Path, String> names) {
         this.files = List.copyOf(files);
@@ -35,34 +35,38 @@ final class FileFingerprinter implements AutoCloseable {
     }
 
     /**
-     * Shows the progress, and returns a text that identifies the files' names and content. If the content may have changed since this object
-     * was created, it is unknown which content a build has read, and the text is one that no other run has.
+     * Shows the progress, and identifies the files. If the content may have changed since this object
+     * was created, it is unknown which content a build has read, and the identity is one that no other run has.
      */
-    String await(Terminal terminal) throws IOException, StoppedException {
-        Optional<String> text = await(first, terminal);
+    InputIdentity await(Terminal terminal) throws IOException, StoppedException {
+        Optional<InputIdentity> identity = await(first, terminal);
         List<Map<String, Object>> now = readVersions();
-        if (text.isPresent() && (now.equals(versions) || isSameContent(text, now, terminal))) {
-            return text.get();
+        if (identity.isPresent() && (now.equals(versions) || isSameContent(identity, now, terminal))) {
+            return identity.get();
         }
-        terminal.say("WARNING: the input changed while it was being read, so a rerun cannot attach to this load");
-        return UUID.randomUUID().toString();
+        terminal.warn("the input changed while it was being read, so a rerun cannot attach to this load");
+        String unique = UUID.randomUUID().toString();
+        return new InputIdentity(unique, unique);
     }
 
     /** A file that was removed after the build had opened it does not fail the run. */
-    private boolean isSameContent(Optional<String> text, List<Map<String, Object>> now, Terminal terminal)
+    private boolean isSameContent(Optional<InputIdentity> identity, List<Map<String, Object>> now, Terminal terminal)
             throws IOException, StoppedException {
-        return !now.contains(Map.of()) && text.equals(await(start(now), terminal));
+        return !now.contains(Map.of()) && identity.equals(await(start(now), terminal));
     }
 
     /** The result is empty unless the files still have these versions after they were read. */
-    private FutureTask<Optional<String>> start(List<Map<String, Object>> expected) {
+    private FutureTask<Optional<InputIdentity>> start(List<Map<String, Object>> expected) {
         bytes.set(0);
-        FutureTask<Optional<String>> task = new FutureTask<>(() -> {
+        FutureTask<Optional<InputIdentity>> task = new FutureTask<>(() -> {
             Fingerprint fingerprint = new Fingerprint(List.of());
+            Fingerprint content = new Fingerprint(List.of());
             for (Path file : files) {
-                fingerprint.addFile(names.apply(file), file, closed, bytes::addAndGet);
+                fingerprint.addFile(names.apply(file), file, content, closed, bytes::addAndGet);
             }
-            return expected.equals(readVersions()) ? Optional.of(fingerprint.text()) : Optional.empty();
+            return expected.equals(readVersions())
+                    ? Optional.of(new InputIdentity(fingerprint.text(), content.text()))
+                    : Optional.empty();
         });
         Thread thread = new Thread(task, "input-fingerprint");
         thread.setDaemon(true);
@@ -83,7 +87,7 @@ final class FileFingerprinter implements AutoCloseable {
         }
     }
 
-    private Optional<String> await(FutureTask<Optional<String>> task, Terminal terminal)
+    private Optional<InputIdentity> await(FutureTask<Optional<InputIdentity>> task, Terminal terminal)
             throws IOException, StoppedException {
         while (true) {
             terminal.stop().throwIfStopped();

@@ -43,8 +43,9 @@ final class Fingerprint {
         update(number.putLong(0, value).array());
     }
 
-    /** Adds a file's name and content. The listener receives the size of each read. */
-    void addFile(String name, Path file, StopSignal stop, LongConsumer listener) throws IOException, StoppedException {
+    /** Adds a file's name and content, and only its content to {@code unnamed}. The listener receives the size of each read. */
+    void addFile(String name, Path file, Fingerprint unnamed, StopSignal stop, LongConsumer listener)
+            throws IOException, StoppedException {
         add(name);
         if (fileBuffer == null) {
             fileBuffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
@@ -52,14 +53,20 @@ final class Fingerprint {
         ByteBuffer buffer = fileBuffer;
         try (FileChannel in = FileChannel.open(file)) {
             for (int read = in.read(buffer.clear()); read >= 0; read = in.read(buffer.clear())) {
-                first.update(buffer.flip());
-                second.update(buffer.flip());
-                length += read;
+                update(buffer);
+                unnamed.update(buffer);
                 stop.throwIfStopped();
                 listener.accept(read);
             }
         }
         add(length);
+        unnamed.add(unnamed.length);
+    }
+
+    private void update(ByteBuffer filled) {
+        first.update(filled.flip());
+        second.update(filled.flip());
+        length += filled.position();
     }
 
     private void update(byte[] bytes) {

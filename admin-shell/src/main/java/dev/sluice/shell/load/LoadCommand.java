@@ -61,8 +61,8 @@ import picocli.CommandLine.TypeConversionException;
         sortOptions = false,
         footer = {
             "",
-            "Exit codes: 0 loaded or held; 1 bad input or store error; 2 usage error; 3 rejected by the size guard;"
-                    + " 4 refused, failed or canceled; 5 not started, because the cluster was unreachable or busy;"
+            "Exit codes: 0 loaded, held or already served; 1 bad input or store error; 2 usage error; 3 rejected by the size guard;"
+                    + " 4 refused, failed or canceled; 5 not started, because the cluster was unreachable, busy or short of servers;"
                     + " 6 started but unfinished: run the command again.",
             "",
             "Example: sluice load users.parquet --app users --root /data/sets --mode replace"
@@ -77,6 +77,7 @@ public final class LoadCommand implements Callable<Integer> {
             "--json",
             "--priority",
             "--force",
+            "--if-newer",
             "--min-size",
             "--mode",
             "--partitions",
@@ -180,7 +181,7 @@ public final class LoadCommand implements Callable<Integer> {
         this(new SystemClock());
     }
 
-    /** Creates a command that compares {@code --as-of} with the given clock. */
+    /** Creates a command that compares {@code --as-of} and the expiry of earlier loads with the given clock. */
     public LoadCommand(Clock clock) {
         this.clock = clock;
     }
@@ -205,7 +206,7 @@ public final class LoadCommand implements Callable<Integer> {
         }
         // The report is printed inside this block, because an interrupted process exits as soon as it ends.
         try (StopOnExit ignored = new StopOnExit(terminal.stop());
-                LoadJob job = new LoadJob(settings, newApp, build, terminal)) {
+                LoadJob job = new LoadJob(settings, newApp, build, terminal, clock)) {
             try {
                 report.success(run(job, settings, terminal));
             } catch (BuildException e) {
@@ -260,24 +261,28 @@ public final class LoadCommand implements Callable<Integer> {
     private LoadInput open(PatientCluster cluster, RemoteFiles remote, Terminal terminal)
             throws SourceException, IOException, StoppedException {
         List<OptionSpec> given = spec.commandLine().getParseResult().matchedOptions();
-        Fingerprint fingerprint = new Fingerprint(given.stream()
-                .filter(option -> !INCIDENTAL.contains(option.longestName()))
-                .map(option -> option.longestName() + "=" + option.originalStringValues() + option.typedValues())
-                .sorted()
-                .toList());
+        List<OptionSpec> forRows =
+                Objects.requireNonNull(spec.mixins().get("input")).options();
+        Fingerprint fingerprint =
+                fingerprintOf(given.stream().filter(option -> !INCIDENTAL.contains(option.longestName())));
         fingerprint.add(loadMode().getValue());
         // A Path would lose the double slash of a URI.
         List<String> names = spec.positionalParameters().get(0).originalStringValues();
         Optional<List<Path>> files = findRowFiles(names, cluster, remote);
         if (files.isPresent()) {
             input.usePaths(files.get());
-            return new RowInput(input, remote, build, isChangesOnly, fingerprint, terminal);
+            return new RowInput(
+                    input,
+                    remote,
+                    build,
+                    isChangesOnly,
+                    fingerprint,
+                    fingerprintOf(given.stream().filter(forRows::contains)),
+                    terminal);
         }
         if (names.size() > 1) {
             throw new IllegalArgumentException("a finished file set must be the only input");
         }
-        List<OptionSpec> forRows =
-                Objects.requireNonNull(spec.mixins().get("input")).options();
         for (OptionSpec option : given) {
             if (forRows.contains(option) || option.longestName().equals("--changes-only")) {
                 throw new IllegalArgumentException(
@@ -286,6 +291,13 @@ public final class LoadCommand implements Callable<Integer> {
         }
         boolean isRewritten = given.stream().map(OptionSpec::longestName).anyMatch(REWRITING::contains);
         return SetInput.open(Places.of(names.get(0)), storeArgs, cluster, fingerprint, isRewritten);
+    }
+
+    private static Fingerprint fingerprintOf(Stream<OptionSpec> options) {
+        return new Fingerprint(
+                options.map(option -> option.longestName() + "=" + option.originalStringValues() + option.typedValues())
+                        .sorted()
+                        .toList());
     }
 
     /** Returns the local paths of the inputs, after downloading those in a store; empty if an input is a file set. */
@@ -324,7 +336,7 @@ public final class LoadCommand implements Callable<Integer> {
             throw new IllegalArgumentException("--priority=" + priority.value() + ": expected " + LoadPlan.PRIORITY_MIN
                     + " to " + LoadPlan.PRIORITY_MAX);
         }
-        for (String option : List.of("--changes-only", "--min-size")) {
+        for (String option : List.of("--changes-only", "--min-size", "--if-newer")) {
             if (chosen != LoadMode.REPLACE
                     && spec.commandLine().getParseResult().hasMatchedOption(option)) {
                 throw new IllegalArgumentException(option + " requires --mode replace");
@@ -332,6 +344,9 @@ public final class LoadCommand implements Callable<Integer> {
         }
         LoadConditions asked = conditions.conditions();
         Instant asOf = asked.asOf().orElse(null);
+        if (asOf == null && conditions.isIfNewer()) {
+            throw new IllegalArgumentException("--if-newer requires --as-of, the time of the export");
+        }
         if (asOf != null && chosen == LoadMode.BEHIND) {
             throw new IllegalArgumentException("--as-of does not apply to --mode behind, which never overwrites a row");
         }
@@ -345,6 +360,7 @@ public final class LoadCommand implements Callable<Integer> {
                 chosen,
                 priority.value(),
                 chosen == LoadMode.REPLACE ? asked.withSizeGuard() : asked,
+                conditions.isIfNewer(),
                 conditions.minSizePercent(),
                 Stream.of("--changes-only", "--delete")
                         .filter(spec.commandLine().getParseResult()::hasMatchedOption)

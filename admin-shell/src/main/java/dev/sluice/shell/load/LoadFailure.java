@@ -12,6 +12,7 @@ final class LoadFailure extends RuntimeException {
         USAGE(2),
         TOO_SMALL(3),
         FAILED(4),
+        NOT_NEWER(4),
         NOT_STARTED(5),
         UNFINISHED(6),
         /** The JVM replaces this code with that of the signal. */

@@ -16,7 +16,18 @@ interface LoadInput extends AutoCloseable {
      * @param rows 0 if the set does not record them
      */
     record Prepared(
-            String fingerprint, String provider, FileSetLocation location, int partitions, long rows, long bytes) {}
+            InputIdentity identity,
+            Lifetime lifetime,
+            String provider,
+            FileSetLocation location,
+            int partitions,
+            long rows,
+            long bytes) {}
+
+    /** Present if the input is the set of an earlier run. */
+    default Optional<RunSet> runSet() {
+        return Optional.empty();
+    }
 
     /** A root to use if neither the user nor the cluster names one. */
     default Optional<String> fallbackRoot() {
@@ -26,8 +37,8 @@ interface LoadInput extends AutoCloseable {
     /** The partition count for a new app. */
     int suggestPartitions(int liveNodes);
 
-    /** Empty if the fingerprint is known only after {@link #prepare}. */
-    Optional<String> fingerprint() throws IOException, StoppedException;
+    /** Empty if the identity is known only after {@link #prepare}. */
+    Optional<InputIdentity> identity() throws IOException, StoppedException;
 
     /**
      * Checks the input, and writes the run's set if one is needed.

@@ -3,13 +3,20 @@ package dev.sluice.shell.load;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.PublishConditions;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
+import dev.sluice.client.OperationTracker;
+import dev.sluice.client.OperationTracker.Forecast;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.Clock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StoreDirectory;
@@ -27,15 +34,17 @@ final class LoadJob implements AutoCloseable {
     private final NewApp newApp;
     private final BuildArguments arguments;
     private final Terminal terminal;
+    private final Clock clock;
     private @Nullable RunDirectory opened;
     private @Nullable LoadStarter starter;
     private @Nullable OwnLoad completed;
 
-    LoadJob(LoadSettings settings, NewApp newApp, BuildArguments arguments, Terminal terminal) {
+    LoadJob(LoadSettings settings, NewApp newApp, BuildArguments arguments, Terminal terminal, Clock clock) {
         this.settings = settings;
         this.newApp = newApp;
         this.arguments = arguments;
         this.terminal = terminal;
+        this.clock = clock;
     }
 
     boolean mayHaveStarted() {
@@ -60,53 +69,131 @@ final class LoadJob implements AutoCloseable {
                 arguments.temporaryDirectory(),
                 terminal.stop());
         opened = runs;
-        removeOldRuns(runs, cluster);
+        Optional<RunLease> inputLease = protectInput(runs, input);
         String run = "";
-        try (RunLease lease = new RunLease(runs)) {
-            run = lease.run();
-            requireShared(runs, run, cluster);
-            return load(cluster, input, new SetWriter(runs, run, arguments, terminal), target, partitions);
+        try {
+            removeOldRuns(runs, cluster, input);
+            try (RunLease lease = new RunLease(runs)) {
+                run = lease.run();
+                requireShared(runs, run, cluster);
+                return load(cluster, input, new SetWriter(runs, run, target, arguments, terminal), partitions);
+            }
         } finally {
             if (!run.isEmpty()) {
-                cleanUp(runs, run, cluster);
+                cleanUp(runs, run, cluster, input);
             }
+            inputLease.ifPresent(RunLease::close);
         }
     }
 
-    private LoadResult load(
-            PatientCluster cluster, LoadInput input, SetWriter writer, QueryLoadTargetResponse first, int partitions)
+    /** Keeps concurrent runs from removing an input that is the set of another app's or cluster's run. */
+    private Optional<RunLease> protectInput(RunDirectory runs, LoadInput input) {
+        Optional<RunSet> set = input.runSet()
+                .filter(found -> !found.app().equals(runs.app()) || found.isOfAnotherCluster(runs.clusterId()));
+        try {
+            Optional<RunDirectory> holder = set.isEmpty() ? Optional.empty() : runs.holderOf(set.get());
+            return holder.isEmpty() ? Optional.empty() : Optional.of(new RunLease(holder.get()));
+        } catch (IOException e) {
+            terminal.warn("could not protect the input from removal by other runs: " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private LoadResult load(PatientCluster cluster, LoadInput input, SetWriter writer, int partitions)
             throws BuildException, SourceException, IOException, StoppedException {
-        LoadStarter starting = new LoadStarter(cluster, settings, newApp, writer, first);
+        LoadStarter starting = new LoadStarter(cluster, settings, newApp, writer, clock);
         starter = starting;
         // Usually there is no load to attach to, and the input is checksummed during the build.
-        Optional<String> fingerprint =
-                !settings.isDryRun() && starting.hasLoadToAttach(first) ? input.fingerprint() : Optional.empty();
+        Optional<InputIdentity> identity =
+                !settings.isDryRun() && starting.hasLoadToAttach(writer.target()) ? input.identity() : Optional.empty();
         cluster.restartTimeout();
-        OwnLoad load = fingerprint.isEmpty()
-                ? null
-                : starting.findStarted(cluster.target(), fingerprint.get()).orElse(null);
-        if (load == null) {
-            LoadInput.Prepared set = input.prepare(writer, first.getAppId(), partitions);
-            cluster.restartTimeout();
-            if (input.hasOnlyExpiredRows() && settings.isGuarded(cluster.target())) {
-                // The meta server's guard counts the rows of the set, whether or not they have expired.
-                throw new LoadFailure(
-                        LoadFailure.Kind.TOO_SMALL,
-                        "the size guard rejected the input: all its rows have expired, so the load would empty app '"
-                                + settings.app()
-                                + "'. Check the job that produced the expiry times; to load it anyway, use --force");
-            }
-            if (settings.isDryRun()) {
-                return LoadResult.ofDryRun(set, forecast(cluster, set));
-            }
-            load = starting.start(set);
+        Optional<OwnLoad> earlier = identity.isEmpty()
+                ? Optional.empty()
+                : starting.findStarted(cluster.target(), identity.get().fingerprint());
+        Optional<LoadResult> result =
+                earlier.isEmpty() ? Optional.empty() : await(cluster, starting, earlier.get(), writer);
+        if (result.isEmpty()) {
+            result = compareExport(cluster, input);
         }
+        if (result.isPresent()) {
+            return result.get();
+        }
+        LoadInput.Prepared set = prepare(cluster, input, writer, partitions);
+        if (settings.isDryRun()) {
+            return forecast(cluster, set);
+        }
+        while (result.isEmpty()) {
+            LoadStarter.Outcome outcome = starting.start(set);
+            result = outcome instanceof LoadStarter.Started started
+                    ? await(cluster, starting, started.load(), writer)
+                    : Optional.of(LoadResult.ofServed(((LoadStarter.Served) outcome).verdict()));
+        }
+        return result.get();
+    }
+
+    /** Empty if the load turns out to be stale, and has been abandoned. */
+    private Optional<LoadResult> await(PatientCluster cluster, LoadStarter starting, OwnLoad load, SetWriter writer)
+            throws StoppedException {
         boolean isHeld = new LoadWatch(cluster, settings, terminal).await(load);
-        completed = load;
         if (!isHeld) {
             mark(load, RunDirectory.Marker.LOADED);
         }
-        return LoadResult.of(settings.app(), load, isHeld, !load.run().equals(writer.run()));
+        if (starting.isStale(load)) {
+            starting.abandon(load, isHeld);
+            return Optional.empty();
+        }
+        completed = load;
+        return Optional.of(
+                LoadResult.of(settings.app(), load, isHeld, !load.run().equals(writer.run())));
+    }
+
+    /** Saves the build of an export that is not to be loaded. The meta leader decides again when the load starts. */
+    private Optional<LoadResult> compareExport(PatientCluster cluster, LoadInput input)
+            throws IOException, StoppedException {
+        Instant asOf = settings.conditions().asOf().orElse(null);
+        if (asOf == null || settings.mode() != LoadMode.REPLACE) {
+            return Optional.empty();
+        }
+        ExportCheck check = new ExportCheck().setIfNewer(settings.ifNewer());
+        ExportVerdict verdict = cluster.judge(asOf, check);
+        if (verdict.getOrder() == ExportOrder.SAME_TIME) {
+            Optional<InputIdentity> identity = input.identity();
+            if (identity.isEmpty()) {
+                return Optional.empty();
+            }
+            cluster.restartTimeout();
+            verdict = cluster.judge(asOf, check.setContent(identity.get().content()));
+        }
+        return heed(verdict);
+    }
+
+    /** Returns the result if the app already serves the export. Warns or fails if the export is not newer. */
+    private Optional<LoadResult> heed(ExportVerdict verdict) {
+        if (verdict.getOrder() == ExportOrder.SERVED) {
+            return Optional.of(LoadResult.ofServed(verdict));
+        }
+        if (verdict.getOrder() != ExportOrder.NEWER) {
+            if (settings.ifNewer()) {
+                throw new LoadFailure(LoadFailure.Kind.NOT_NEWER, verdict.getMessage());
+            }
+            terminal.warn(verdict.getMessage());
+        }
+        return Optional.empty();
+    }
+
+    private LoadInput.Prepared prepare(PatientCluster cluster, LoadInput input, SetWriter writer, int partitions)
+            throws BuildException, SourceException, IOException, StoppedException {
+        LoadInput.Prepared set = input.prepare(writer, writer.target().getAppId(), partitions);
+        cluster.restartTimeout();
+        if (input.hasOnlyExpiredRows() && settings.isGuarded(cluster.target())) {
+            // The meta server's guard counts the rows of the set, whether or not they have expired.
+            throw new LoadFailure(
+                    LoadFailure.Kind.TOO_SMALL,
+                    "the size guard rejected the input: all its rows have expired, so the load would empty app '"
+                            + settings.app()
+                            + "'. Check the job that produced the expiry times; to load it anyway, use --force");
+        }
+        return set;
     }
 
     /** Makes the next run load the same input again. This must be the last step before the process exits with 0. */
@@ -120,7 +207,7 @@ final class LoadJob implements AutoCloseable {
         try {
             Objects.requireNonNull(opened).write(load.run(), marker, load.loadId());
         } catch (IOException e) {
-            terminal.say("WARNING: could not record the result, so a run with the same input may not load it again: "
+            terminal.warn("could not record the result, so a run with the same input may not load it again: "
                     + e.getMessage());
         }
     }
@@ -151,6 +238,12 @@ final class LoadJob implements AutoCloseable {
                     "a load with " + String.join(" and ", newer) + " needs format version " + PublishConditions.SINCE
                             + ", but the cluster writes " + ClusterStartup.describeFormat(cluster)
                             + ". Finish the upgrade first");
+        }
+        if (settings.ifNewer() && target.getFormat() < Export.SINCE) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.FAILED,
+                    "--if-newer needs format version " + Export.SINCE + ", but the cluster writes "
+                            + ClusterStartup.describeFormat(cluster) + ". Finish the upgrade first");
         }
         if (settings.mode() == LoadMode.BEHIND && target.getAppId() != 0 && !target.isAllowsBehind()) {
             throw new LoadFailure(
@@ -186,21 +279,26 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private String forecast(PatientCluster cluster, LoadInput.Prepared set) throws StoppedException {
+    private LoadResult forecast(PatientCluster cluster, LoadInput.Prepared set) throws StoppedException {
         QueryLoadTargetResponse target = cluster.target();
         if (target.getAppId() == 0) {
-            return newApp.forecast(target, settings.app(), set.partitions()) + ", and load "
-                    + CountFormat.of(set.rows(), "row");
+            return LoadResult.ofDryRun(
+                    set,
+                    newApp.forecast(target, settings.app(), set.partitions(), terminal) + ", and load "
+                            + CountFormat.of(set.rows(), "row"));
         }
-        String forecast = cluster.call(() -> cluster.admin()
-                .forecastBulkLoad(settings.source(set.provider(), set.location()), settings.conditions()));
-        return settings.optionsOfFormat7().contains("--changes-only")
-                ? forecast
-                        + "\nthese are upper bounds: replicas do not fetch the files that they have kept from the previous set"
-                : forecast;
+        Forecast forecast = cluster.call(() -> new OperationTracker(cluster.admin())
+                .forecast(
+                        settings.source(set.provider(), set.location()),
+                        settings.conditions(),
+                        settings.exportCheck(set)));
+        String note = settings.optionsOfFormat7().contains("--changes-only")
+                ? "\nthese are upper bounds: replicas do not fetch the files that they have kept from the previous set"
+                : "";
+        return heed(forecast.verdict()).orElseGet(() -> LoadResult.ofDryRun(set, forecast.text() + note));
     }
 
-    private void cleanUp(RunDirectory runs, String run, PatientCluster cluster) {
+    private void cleanUp(RunDirectory runs, String run, PatientCluster cluster, LoadInput input) {
         if (!mayHaveStarted()) {
             // This needs no cluster, which may be the reason for the failure.
             try {
@@ -210,20 +308,23 @@ final class LoadJob implements AutoCloseable {
                 warnNotRemoved(e);
             }
         } else if (completed != null || !terminal.stop().isStopped()) {
-            removeOldRuns(runs, cluster);
+            removeOldRuns(runs, cluster, input);
         }
     }
 
-    private void removeOldRuns(RunDirectory runs, PatientCluster cluster) {
+    private void removeOldRuns(RunDirectory runs, PatientCluster cluster, LoadInput input) {
+        if (settings.isDryRun()) {
+            return;
+        }
         try {
-            new OldRuns(runs).remove(cluster::targetOnce);
+            new OldRuns(runs).removeAll(cluster::targetOnce, input.runSet());
         } catch (IOException | ClientException e) {
             warnNotRemoved(e);
         }
     }
 
     private void warnNotRemoved(Exception cause) {
-        terminal.say("WARNING: could not remove unused file sets; the next run tries again: " + cause.getMessage());
+        terminal.warn("could not remove unused file sets; the next run tries again: " + cause.getMessage());
     }
 
     @Override

@@ -5,9 +5,11 @@ import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.config.ConfigException;
+import dev.sluice.shell.StandardOutput;
 import dev.sluice.shell.fileset.InterruptibleCommand;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.ParameterException;
@@ -27,7 +29,12 @@ record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app
             return LoadWatch.unfinished(message);
         }
         if (failure instanceof ClientException refusal) {
-            return PatientCluster.isUnanswered(refusal) || refusal.error() == ErrorCode.ERR_BUSY
+            if (refusal.error() == ErrorCode.ERR_VERSION_OUTDATED) {
+                return new LoadFailure(LoadFailure.Kind.NOT_NEWER, refusal.hint(), failure);
+            }
+            return PatientCluster.isUnanswered(refusal)
+                            || refusal.error() == ErrorCode.ERR_BUSY
+                            || refusal.error() == ErrorCode.ERR_STATE_FREEZED
                     ? new LoadFailure(LoadFailure.Kind.NOT_STARTED, message, failure)
                     : LoadFailure.of(refusal.error(), message);
         }
@@ -37,13 +44,19 @@ record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app
         return new LoadFailure(isUsage ? LoadFailure.Kind.USAGE : LoadFailure.Kind.BAD_INPUT, message, failure);
     }
 
+    /** Throws a {@link LoadFailure} if the result cannot be printed. */
     void success(LoadResult result) {
         terminal.display().clear();
         if (isJson) {
             printJson(result.result(), 0, result.fields(), result.message());
         } else {
             result.message().lines().forEach(out::println);
-            out.flush();
+        }
+        if (StandardOutput.hasFailed(out)) {
+            String lost = StandardOutput.FAILURE + ". The result: " + result.message();
+            throw result.loadId() == 0
+                    ? new LoadFailure(LoadFailure.Kind.BAD_INPUT, lost)
+                    : new LoadFailure(LoadFailure.Kind.UNFINISHED, lost + ". Run the same command again to print it");
         }
     }
 
@@ -76,6 +89,7 @@ record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app
         fields.putAll(details);
         fields.put("seconds", terminal.elapsedMs() / 1000.0);
         fields.put("message", message);
+        fields.put("warnings", List.copyOf(terminal.warnings()));
         out.print(JsonText.compact(fields) + "\n");
         out.flush();
     }

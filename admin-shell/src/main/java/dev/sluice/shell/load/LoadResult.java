@@ -2,14 +2,15 @@ package dev.sluice.shell.load;
 
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.DisplayFormats;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
  * What a successful run reports.
  *
- * @param result "loaded", "held" or "dry_run"
- * @param loadId 0 for a dry run
+ * @param result "loaded", "held", "already_served" or "dry_run"
+ * @param loadId 0 if there is no load
  * @param isAttached true if another run had started the load
  */
 record LoadResult(String result, long loadId, boolean isAttached, long rows, long bytes, String message) {
@@ -28,6 +29,10 @@ record LoadResult(String result, long loadId, boolean isAttached, long rows, lon
 
     static LoadResult ofDryRun(LoadInput.Prepared set, String forecast) {
         return new LoadResult("dry_run", 0, false, set.rows(), set.bytes(), forecast);
+    }
+
+    static LoadResult ofServed(ExportVerdict verdict) {
+        return new LoadResult("already_served", 0, false, 0, 0, verdict.getMessage());
     }
 
     Map<String, Object> fields() {

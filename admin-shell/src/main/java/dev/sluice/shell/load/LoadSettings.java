@@ -3,6 +3,7 @@ package dev.sluice.shell.load;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
+import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.util.List;
@@ -22,6 +23,7 @@ record LoadSettings(
         LoadMode mode,
         int priority,
         LoadConditions conditions,
+        boolean ifNewer,
         OptionalInt minSizePercent,
         List<String> optionsOfFormat7,
         boolean isDryRun) {
@@ -33,6 +35,10 @@ record LoadSettings(
         return minSizePercent.isPresent()
                 ? minSizePercent.getAsInt() > 0
                 : !target.isSetMinSizePercent() || target.getMinSizePercent() > 0;
+    }
+
+    ExportCheck exportCheck(LoadInput.Prepared set) {
+        return new ExportCheck(ifNewer, set.identity().content(), set.lifetime().expiresAtMs());
     }
 
     LoadSource source(String provider, FileSetLocation set) {

@@ -6,7 +6,12 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.OperationId;
 import dev.sluice.client.OperationTracker;
+import dev.sluice.client.OperationTracker.StartedLoad;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.Clock;
+import dev.sluice.wire.bulkload.BulkLoadControlType;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.TargetLoad;
 import java.io.IOException;
@@ -21,6 +26,7 @@ final class LoadStarter {
     private final SetWriter writer;
     private final RunDirectory runs;
     private final Terminal terminal;
+    private final Clock clock;
 
     /** The newest load that had ended when this run began. */
     private final long endedBefore;
@@ -28,19 +34,15 @@ final class LoadStarter {
     private boolean mayHaveStarted;
     private String awaited = "";
 
-    LoadStarter(
-            PatientCluster cluster,
-            LoadSettings settings,
-            NewApp newApp,
-            SetWriter writer,
-            QueryLoadTargetResponse first) {
+    LoadStarter(PatientCluster cluster, LoadSettings settings, NewApp newApp, SetWriter writer, Clock clock) {
         this.cluster = cluster;
         this.settings = settings;
         this.newApp = newApp;
         this.writer = writer;
         this.runs = writer.runs();
         this.terminal = writer.terminal();
-        this.endedBefore = first.getLoads().stream()
+        this.clock = clock;
+        this.endedBefore = writer.target().getLoads().stream()
                 .filter(load -> !load.isIsLoading())
                 .mapToLong(TargetLoad::getLoadId)
                 .max()
@@ -76,11 +78,30 @@ final class LoadStarter {
         return same;
     }
 
-    /** A load that was reported before this run began does not count, nor does one that another load or a rollback has followed. */
+    /** Whether this run has attached to a load whose rows have aged too much to stand for the input. */
+    boolean isStale(OwnLoad load) {
+        return !load.run().equals(writer.run()) && load.start().isStale(clock.wallMs());
+    }
+
+    /** Gives up a stale load that has succeeded or is held, so that this run can start its own. */
+    void abandon(OwnLoad load, boolean isHeld) {
+        terminal.say("the rows of load " + load.loadId() + " have expired or will soon: "
+                + (isHeld ? "canceling it, and " : "") + "loading again");
+        if (isHeld) {
+            cluster.admin().controlBulkLoad(settings.app(), BulkLoadControlType.BLC_CANCEL);
+        }
+        mayHaveStarted = false;
+    }
+
+    /**
+     * A load that was reported before this run began does not count, nor does one that another load or a rollback has followed, or that has
+     * ended and is stale.
+     */
     private Optional<OwnLoad> findUnreported(QueryLoadTargetResponse target, Map<String, StartRecord> starts)
             throws IOException {
-        Optional<OwnLoad> latest =
-                OwnLoad.latestEffective(target).flatMap(load -> OwnLoad.of(target.getAppId(), load, starts));
+        Optional<OwnLoad> latest = OwnLoad.latestEffective(target)
+                .flatMap(load ->
+                        OwnLoad.of(target.getAppId(), load, starts).filter(own -> load.isIsLoading() || !isStale(own)));
         boolean isReported = latest.isPresent()
                 && latest.get().loadId() <= endedBefore
                 && runs.read(latest.get().run(), RunDirectory.Marker.REPORTED, Long.class)
@@ -88,13 +109,20 @@ final class LoadStarter {
         return isReported ? Optional.empty() : latest;
     }
 
-    OwnLoad start(LoadInput.Prepared prepared) throws SourceException, IOException, StoppedException {
+    /** A load, or the reason why none is needed. */
+    sealed interface Outcome {}
+
+    record Started(OwnLoad load) implements Outcome {}
+
+    record Served(ExportVerdict verdict) implements Outcome {}
+
+    Outcome start(LoadInput.Prepared prepared) throws SourceException, IOException, StoppedException {
         LoadInput.Prepared set = prepared;
         while (true) {
             QueryLoadTargetResponse target = cluster.target();
-            Optional<OwnLoad> load = findStarted(target, set.fingerprint());
+            Optional<OwnLoad> load = findStarted(target, set.identity().fingerprint());
             if (load.isPresent()) {
-                return load.get();
+                return new Started(load.get());
             }
             Optional<TargetLoad> running =
                     target.getLoads().stream().filter(TargetLoad::isIsLoading).findFirst();
@@ -105,7 +133,8 @@ final class LoadStarter {
                 // Another client has created the app during the build.
                 set = writer.reshard(
                         new FileSetSource(runs.store(), runs.set(writer.run())),
-                        set.fingerprint(),
+                        set.identity(),
+                        set.lifetime(),
                         target.getPartitionCount());
                 cluster.restartTimeout();
             } else if (running.isPresent()) {
@@ -113,37 +142,48 @@ final class LoadStarter {
                         "load " + running.get().getLoadId() + " of app '" + settings.app()
                                 + "' has not ended (query_bulk_load_status shows it; a held load waits for publish_bulk_load or cancel_bulk_load)");
             } else {
-                load = request(set, target);
-                if (load.isPresent()) {
-                    return load.get();
+                Optional<Outcome> outcome = request(set, target);
+                if (outcome.isPresent()) {
+                    return outcome.get();
                 }
             }
         }
     }
 
     /** Empty if the request has to be repeated, unless it turns out to have been executed. */
-    private Optional<OwnLoad> request(LoadInput.Prepared set, QueryLoadTargetResponse target)
+    private Optional<Outcome> request(LoadInput.Prepared set, QueryLoadTargetResponse target)
             throws IOException, StoppedException {
         long latest = target.getLoads().stream()
                 .mapToLong(TargetLoad::getLoadId)
                 .max()
                 .orElse(0);
         StartRecord start = new StartRecord(
-                set.fingerprint(),
+                set.identity().fingerprint(),
                 set.provider(),
                 set.location().directory(),
                 settings.mode().getValue(),
                 latest,
                 set.rows(),
-                set.bytes());
+                set.bytes(),
+                set.lifetime().staleAtMs());
         runs.write(writer.run(), RunDirectory.Marker.START, start);
         terminal.stop().throwIfStopped();
         try {
-            OperationId id = new OperationTracker(cluster.admin())
-                    .startLoad(settings.source(set.provider(), set.location()), settings.conditions());
+            StartedLoad started = new OperationTracker(cluster.admin())
+                    .start(
+                            settings.source(set.provider(), set.location()),
+                            settings.conditions(),
+                            settings.exportCheck(set));
+            if (started.verdict().getOrder() == ExportOrder.SERVED) {
+                return Optional.of(new Served(started.verdict()));
+            }
             mayHaveStarted = true;
+            if (started.verdict().getOrder() == ExportOrder.OLDER) {
+                terminal.warn(started.verdict().getMessage());
+            }
+            OperationId id = started.id();
             terminal.say("started load " + id.id() + " of app '" + settings.app() + "'");
-            return Optional.of(new OwnLoad(id.appId(), id.id(), writer.run(), start));
+            return Optional.of(new Started(new OwnLoad(id.appId(), id.id(), writer.run(), start)));
         } catch (ClientException e) {
             boolean isUnanswered = PatientCluster.isUnanswered(e);
             mayHaveStarted |= isUnanswered;

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The content of a marker: a number, or a record of strings and integers. Jackson's {@code ObjectMapper} would load 500 classes for this,
+ * The content of a marker: a number, or a record of strings and integers, in which a {@code Long} may be missing. Jackson's {@code ObjectMapper} would load 500 classes for this,
  * which takes longer than a small load.
  */
 final class MarkerJson {
@@ -67,9 +67,10 @@ final class MarkerJson {
                 values[index] = readValue(in, types[index]);
             }
         }
-        int missing = Arrays.asList(values).indexOf(null);
-        if (missing >= 0) {
-            throw new JsonParseException(in, "the field " + names.get(missing) + " is missing");
+        for (int i = 0; i < values.length; i++) {
+            if (values[i] == null && types[i] != Long.class) {
+                throw new JsonParseException(in, "the field " + names.get(i) + " is missing");
+            }
         }
         return type.getDeclaredConstructor(types).newInstance(values);
     }

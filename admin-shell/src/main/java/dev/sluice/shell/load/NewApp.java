@@ -45,11 +45,10 @@ final class NewApp {
             throw new LoadFailure(LoadFailure.Kind.USAGE, "--env: " + e.hint(), e);
         }
         for (String name : target.getDifferingEnvs()) {
-            terminal.say(
-                    "WARNING: --env " + name + " is ignored, because the app exists: use the shell's set_app_envs");
+            terminal.warn("--env " + name + " is ignored, because the app exists: use the shell's set_app_envs");
         }
         if (target.getAppId() != 0 && replicas != null && replicas != target.getReplicaCount()) {
-            terminal.say("WARNING: --replicas=" + replicas + " is ignored, because the app exists and has "
+            terminal.warn("--replicas=" + replicas + " is ignored, because the app exists and has "
                     + target.getReplicaCount());
         }
     }
@@ -59,7 +58,7 @@ final class NewApp {
         Integer chosen = partitions;
         if (target.getAppId() != 0) {
             if (chosen != null && chosen != target.getPartitionCount()) {
-                terminal.say("WARNING: --partitions=" + chosen + " is ignored, because the app exists and has "
+                terminal.warn("--partitions=" + chosen + " is ignored, because the app exists and has "
                         + target.getPartitionCount());
             }
             return target.getPartitionCount();
@@ -82,15 +81,17 @@ final class NewApp {
         }
     }
 
-    /** Describes the creation for a dry run, or fails if too few servers are alive. */
-    String forecast(QueryLoadTargetResponse target, String app, int partitionCount) {
-        if (replicas != null && replicas > target.getLiveNodes()) {
-            throw new LoadFailure(
-                    LoadFailure.Kind.FAILED,
-                    "--replicas=" + replicas + ", but the cluster has only "
-                            + CountFormat.of(target.getLiveNodes(), "live replica server")
-                            + ": start more servers, or ask for fewer replicas");
+    /** Describes the creation for a dry run, or fails if the replica count is not possible. */
+    String forecast(QueryLoadTargetResponse target, String app, int partitionCount, Terminal terminal) {
+        if (replicas != null) {
+            if (isAboveMaximum(target)) {
+                throw new LoadFailure(
+                        LoadFailure.Kind.FAILED,
+                        "--replicas=" + replicas + ", but the cluster allows at most " + target.getReplicaCountMax());
+            }
+            requireLiveServers(target, app);
         }
+        warnOfFewerReplicas(target, app, terminal);
         return "would create app '" + app + "' with " + CountFormat.of(partitionCount, "partition") + " and "
                 + CountFormat.of(replicaCount(target), "replica");
     }
@@ -105,17 +106,47 @@ final class NewApp {
         load.conditions()
                 .asOf()
                 .ifPresent(time -> all.putIfAbsent(KeepWrites.ENV, Long.toString(historySeconds(time))));
-        int count = replicaCount(cluster.target());
+        QueryLoadTargetResponse before = cluster.target();
+        int count = replicaCount(before);
         try {
             cluster.call(() -> cluster.admin().createApp(load.app(), partitionCount, count, all, false));
             terminal.say("created app '" + load.app() + "' with " + CountFormat.of(partitionCount, "partition")
                     + " and " + CountFormat.of(count, "replica"));
+            warnOfFewerReplicas(before, load.app(), terminal);
         } catch (ClientException e) {
             // A new meta leader corrects its replica count once it has stopped waiting for nodes.
             QueryLoadTargetResponse now = cluster.target();
-            if (now.getAppId() == 0 && replicaCount(now) == count) {
+            if (now.getAppId() == 0 && replicaCount(now) == count && now.getLiveNodes() == before.getLiveNodes()) {
+                if (e.error() != ErrorCode.ERR_ACL_DENY && !isAboveMaximum(now)) {
+                    requireLiveServers(now, load.app());
+                }
                 throw e;
             }
+        }
+    }
+
+    private boolean isAboveMaximum(QueryLoadTargetResponse target) {
+        return target.isSetReplicaCountMax() && replicaCount(target) > target.getReplicaCountMax();
+    }
+
+    private void requireLiveServers(QueryLoadTargetResponse target, String app) {
+        if (replicaCount(target) > target.getLiveNodes()) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.NOT_STARTED,
+                    "cannot create app '" + app + "' with " + CountFormat.of(replicaCount(target), "replica")
+                            + ", because the cluster has only "
+                            + CountFormat.of(target.getLiveNodes(), "live replica server")
+                            + ": start more servers and try again, or ask for fewer --replicas");
+        }
+    }
+
+    private void warnOfFewerReplicas(QueryLoadTargetResponse target, String app, Terminal terminal) {
+        int usual = Math.min(DEFAULT_REPLICAS, Math.min(target.getKnownNodes(), target.getReplicaCountMax()));
+        if (replicas == null && replicaCount(target) < usual) {
+            terminal.warn(
+                    "app '" + app + "' gets " + CountFormat.of(replicaCount(target), "replica") + " instead of " + usual
+                            + ", because only " + target.getLiveNodes() + " of " + target.getKnownNodes()
+                            + " replica servers are alive: run the shell's set_replica_count once they are back");
         }
     }
 

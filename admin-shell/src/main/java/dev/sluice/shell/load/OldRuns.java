@@ -1,6 +1,8 @@
 package dev.sluice.shell.load;
 
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.client.ClientException;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -13,21 +15,64 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Decides which sets of earlier runs are still needed, and removes the others. Those needed belong to a run in progress, to an unfinished
- * load, to the last successful load (a killed run may have to report it), or to the last successful replace ({@code --changes-only}).
+ * load, to the last successful load (a killed run may have to report it), or to the last successful replace ({@code --changes-only}), even if the app has been renamed since.
  */
 record OldRuns(RunDirectory runs) {
     /** Returns the set of the last successful replace. It is not removed while the caller holds a {@link RunLease}. */
-    Optional<FileSetLocation> previousSet() throws IOException {
+    Optional<FileSetLocation> previousSet(QueryLoadTargetResponse target) throws IOException {
+        Optional<RunSet> beforeRename = target.getLoads().stream()
+                .filter(load ->
+                        load.getMode() == LoadMode.REPLACE.getValue() && load.getStatus() == BulkLoadStatus.BLS_SUCCEED)
+                .findFirst()
+                .flatMap(load -> RunSet.at(load.getDirectory()))
+                .filter(set -> !set.app().equals(runs.app()));
+        if (beforeRename.isPresent()) {
+            return runs.holderOf(beforeRename.get())
+                    .map(holder -> holder.set(beforeRename.get().run()));
+        }
         Map<String, StartRecord> starts = runs.starts();
         return lastReplace(loaded(starts), starts).map(runs::set);
     }
 
-    void remove(Supplier<QueryLoadTargetResponse> cluster) throws IOException {
+    /**
+     * Removes the unneeded runs of this app, and of the names that no longer have runs of their own to do so.
+     *
+     * @param cluster describes the app with a given name
+     * @param input the caller's input, which stays
+     */
+    void removeAll(Function<String, QueryLoadTargetResponse> cluster, Optional<RunSet> input) throws IOException {
+        remove(cluster, input);
+        for (String app : runs.otherApps()) {
+            RunDirectory other = runs.sibling(runs.clusterId(), app);
+            if (isAbandoned(app, cluster) && !other.runs().isEmpty()) {
+                new OldRuns(other).remove(cluster, input);
+            }
+        }
+    }
+
+    /** True if no app has the name, or the app that has it now has loaded no set of a run with that name. */
+    private static boolean isAbandoned(String app, Function<String, QueryLoadTargetResponse> cluster) {
+        QueryLoadTargetResponse target;
+        try {
+            target = cluster.apply(app);
+        } catch (ClientException e) {
+            if (e.error() != ErrorCode.ERR_ACL_DENY) {
+                throw e;
+            }
+            return false;
+        }
+        return target.isHasAllLoads()
+                && target.getLoads().stream()
+                        .flatMap(load -> RunSet.at(load.getDirectory()).stream())
+                        .noneMatch(set -> set.app().equals(app));
+    }
+
+    private void remove(Function<String, QueryLoadTargetResponse> cluster, Optional<RunSet> input) throws IOException {
         // The order matters: a run that has ended starts no load after the cluster was asked.
         SortedSet<String> all = runs.runs();
         Set<String> ended = new TreeSet<>();
@@ -36,7 +81,7 @@ record OldRuns(RunDirectory runs) {
                 ended.add(run);
             }
         }
-        QueryLoadTargetResponse target = cluster.get();
+        QueryLoadTargetResponse target = cluster.apply(runs.app());
         Map<String, StartRecord> starts = runs.starts();
         Set<String> needed = new TreeSet<>();
         Map<String, Long> loaded = loaded(starts);
@@ -52,24 +97,34 @@ record OldRuns(RunDirectory runs) {
                 loaded.put(own.run(), own.loadId());
             }
         }
-        newest(loaded, run -> true).ifPresent(needed::add);
-        lastReplace(loaded, starts).ifPresent(needed::add);
+        Map<String, Long> ofThisApp = new TreeMap<>(loaded);
+        if (target.isHasAllLoads()) {
+            ofThisApp
+                    .values()
+                    .retainAll(target.getLoads().stream()
+                            .map(TargetLoad::getLoadId)
+                            .toList());
+        }
+        newest(ofThisApp, run -> true).ifPresent(run -> {
+            needed.add(run);
+            // It may have loaded the set of an earlier run in place.
+            Optional.ofNullable(starts.get(run))
+                    .flatMap(start -> RunSet.at(start.directory()))
+                    .ifPresent(set -> needed.add(set.run()));
+        });
+        lastReplace(ofThisApp, starts).ifPresent(needed::add);
+        input.ifPresent(set -> needed.add(set.run()));
+        target.getSetsInUse().forEach(directory -> RunSet.at(directory).ifPresent(set -> needed.add(set.run())));
         if (isAnotherRunning()) {
-            // It may have chosen any of them as its previous set, or be about to report one.
+            // It may have chosen any of them as its previous set or its input, or be about to report one.
             needed.addAll(loaded.keySet());
         }
         for (String run : ended) {
-            if (!needed.contains(run) && !isInUse(run, target)) {
+            if (!needed.contains(run)) {
                 runs.remove(run);
             }
         }
         runs.prune();
-    }
-
-    /** Compares only the end of the path, because two stores may reach one directory by different paths. */
-    private boolean isInUse(String run, QueryLoadTargetResponse target) {
-        String end = run + "/" + runs.set(run).app();
-        return target.getSetsInUse().stream().anyMatch(directory -> directory.endsWith(end));
     }
 
     private boolean isAnotherRunning() throws IOException {

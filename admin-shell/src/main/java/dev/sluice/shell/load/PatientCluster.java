@@ -8,9 +8,12 @@ import dev.sluice.client.LoadTargets;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -93,7 +96,7 @@ final class PatientCluster {
     }
 
     QueryLoadTargetResponse target() throws StoppedException {
-        return call(this::targetOnce);
+        return call(() -> targetOnce(app));
     }
 
     /** Also compares the envs with the app's. Fails with {@code ERR_INVALID_PARAMETERS} if one is unknown or invalid. */
@@ -102,8 +105,16 @@ final class PatientCluster {
     }
 
     /** Neither waits for the timeout nor heeds an interruption. */
-    QueryLoadTargetResponse targetOnce() {
-        return new LoadTargets(admin).query(new QueryLoadTargetRequest(app));
+    QueryLoadTargetResponse targetOnce(String name) {
+        return new LoadTargets(admin).query(new QueryLoadTargetRequest(name));
+    }
+
+    /** Compares an export with the app's data. The verdict is {@code NEWER} if the cluster cannot tell yet. */
+    ExportVerdict judge(Instant asOf, ExportCheck check) throws StoppedException {
+        QueryLoadTargetRequest request =
+                new QueryLoadTargetRequest(app).setAsOfMs(asOf.toEpochMilli()).setExportCheck(check);
+        QueryLoadTargetResponse target = call(() -> new LoadTargets(admin).query(request));
+        return target.isSetVerdict() ? target.getVerdict() : new ExportVerdict();
     }
 
     /**

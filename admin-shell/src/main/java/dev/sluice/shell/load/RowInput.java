@@ -12,7 +12,6 @@ import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.InputOptions;
-import dev.sluice.shell.fileset.InterruptibleCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +28,7 @@ final class RowInput implements LoadInput {
     private final BuildArguments arguments;
     private final boolean isChangesOnly;
     private final Fingerprint fingerprint;
+    private final Fingerprint rowOptions;
     private final Terminal terminal;
     private final RowSource rows;
 
@@ -41,11 +41,13 @@ final class RowInput implements LoadInput {
             BuildArguments arguments,
             boolean isChangesOnly,
             Fingerprint fingerprint,
+            Fingerprint rowOptions,
             Terminal terminal)
             throws IOException {
         this.arguments = arguments;
         this.isChangesOnly = isChangesOnly;
         this.fingerprint = fingerprint;
+        this.rowOptions = rowOptions;
         this.terminal = terminal;
         this.rows = arguments.open(input);
         List<Path> files = RowReaders.filesOf(rows);
@@ -65,26 +67,36 @@ final class RowInput implements LoadInput {
     }
 
     @Override
-    public Optional<String> fingerprint() throws IOException, StoppedException {
-        return fingerprinter == null
-                ? Optional.empty()
-                : Optional.of(fingerprint.text() + "/" + fingerprinter.await(terminal));
+    public Optional<InputIdentity> identity() throws IOException, StoppedException {
+        return fingerprinter == null ? Optional.empty() : Optional.of(withOptions(fingerprinter.await(terminal)));
+    }
+
+    private InputIdentity withOptions(InputIdentity ofRows) {
+        return new InputIdentity(
+                fingerprint.text() + "/" + ofRows.fingerprint(), rowOptions.text() + "/" + ofRows.content());
     }
 
     @Override
     public Prepared prepare(SetWriter writer, int appId, int partitions)
             throws BuildException, SourceException, IOException, StoppedException {
+        long startMs = new SystemClock().wallMs();
+        Fingerprint streamed = new Fingerprint(List.of());
         FileSetBuilder builder = writer.builder(partitions, isChangesOnly);
         BuildResult result = arguments.build(
                 builder,
-                fingerprinter == null ? new FingerprintedRows(rows, fingerprint) : rows,
+                fingerprinter == null ? new FingerprintedRows(rows, streamed) : rows,
                 terminal.stop(),
                 terminal.display());
         terminal.say("built " + CountFormat.of(result.rows(), "row") + " in " + CountFormat.of(partitions, "partition")
                 + ", " + DisplayFormats.bytes(result.bytes()));
         arguments.printDetails(terminal.err(), result);
-        InterruptibleCommand.warn(terminal.err(), rows.warnings(new SystemClock().wallMs()));
-        return writer.prepared(fingerprint().orElseGet(fingerprint::text), partitions, result.rows(), result.bytes());
+        rows.warnings(new SystemClock().wallMs()).forEach(terminal::warn);
+        return writer.prepared(
+                identity().orElseGet(() -> withOptions(new InputIdentity(streamed.text(), streamed.text()))),
+                Lifetime.of(result, startMs, RowReaders.shortestTtlSeconds(rows)),
+                partitions,
+                result.rows(),
+                result.bytes());
     }
 
     @Override

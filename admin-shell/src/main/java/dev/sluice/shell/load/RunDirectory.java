@@ -46,8 +46,9 @@ final class RunDirectory implements AutoCloseable {
         }
     }
 
-    private static final String TOP = "sluice-load";
-    private static final Pattern ENTRY = Pattern.compile("([0-9]{8}T[0-9]{6}Z-[0-9a-f]{8})(\\.[a-z]+)?");
+    static final String TOP = "sluice-load";
+    static final String RUN = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
+    private static final Pattern ENTRY = Pattern.compile("(" + RUN + ")(\\.[a-z]+)?");
     private static final int MARKER_BYTES_MAX = 64 << 10;
 
     /** The levels below a run's directory: app, partition and file. */
@@ -57,7 +58,8 @@ final class RunDirectory implements AutoCloseable {
     private final StoreDirectory rootInCluster;
     private final String app;
     private final List<String> levels;
-    private final Path temporaryBase;
+    private final Optional<Path> temporary;
+    private final StopSignal stop;
     private final Patience patience;
 
     /** Takes ownership of {@code root}. */
@@ -73,8 +75,34 @@ final class RunDirectory implements AutoCloseable {
         this.app = app;
         this.levels = List.of(TOP, clusterId, app);
         this.patience = new Patience(root.store(), stop);
-        this.temporaryBase = temporary.orElseGet(
-                () -> Places.isUri(rootInCluster.getPlace()) ? OpenSet.temporaryDirectory() : Path.of(directory()));
+        this.temporary = temporary;
+        this.stop = stop;
+    }
+
+    /** The runs of another app or cluster in the same root. It shares this object's store, and must not be closed. */
+    RunDirectory sibling(String clusterId, String otherApp) {
+        return new RunDirectory(root, rootInCluster, clusterId, otherApp, temporary, stop);
+    }
+
+    /** The directory that holds the set, if that is in this root. It must not be closed. */
+    Optional<RunDirectory> holderOf(RunSet set) throws IOException {
+        RunDirectory holder = sibling(set.clusterId().isEmpty() ? clusterId() : set.clusterId(), set.app());
+        return holder.runs().contains(set.run()) ? Optional.of(holder) : Optional.empty();
+    }
+
+    /** The other app names under which this cluster has had runs in this root. */
+    List<String> otherApps() throws IOException {
+        return list(directory(levels.size() - 1)).stream()
+                .filter(name -> !name.equals(app))
+                .toList();
+    }
+
+    String clusterId() {
+        return levels.get(1);
+    }
+
+    String app() {
+        return app;
     }
 
     BlockStore store() {
@@ -100,7 +128,10 @@ final class RunDirectory implements AutoCloseable {
     }
 
     Path temporaryDirectory(String run) {
-        return temporaryBase.resolve(TOP + "-" + run);
+        return temporary
+                .orElseGet(() ->
+                        Places.isUri(rootInCluster.getPlace()) ? OpenSet.temporaryDirectory() : Path.of(directory()))
+                .resolve(TOP + "-" + run);
     }
 
     /** The runs that have left a set or a marker. */

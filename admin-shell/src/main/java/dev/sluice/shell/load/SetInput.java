@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StoppedException;
@@ -13,6 +14,7 @@ import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,7 +25,7 @@ final class SetInput implements LoadInput {
     private final FileSetSource source;
     private final BulkLoadInfo info;
     private final Optional<StoreDirectory> inCluster;
-    private final Fingerprint fingerprint;
+    private final InputIdentity identity;
     private final boolean isRewritten;
 
     private SetInput(
@@ -38,13 +40,15 @@ final class SetInput implements LoadInput {
         this.source = new FileSetSource(opened.store(), FileSetLocation.ofDirectory(opened.path()));
         this.info = source.readInfo();
         this.inCluster = inCluster;
-        this.fingerprint = fingerprint;
         this.isRewritten = isRewritten;
         fingerprint.add(place);
         fingerprint.add(info.toJson());
+        List<String> digests = new ArrayList<>();
         for (int i = 0; i < info.partitionCount(); i++) {
-            fingerprint.add(source.useManifest(info, i, Manifest::digest));
+            digests.add(source.useManifest(info, i, Manifest::digest));
         }
+        digests.forEach(fingerprint::add);
+        this.identity = new InputIdentity(fingerprint.text(), Export.contentOf(digests));
     }
 
     static boolean isSet(Path directory) {
@@ -60,8 +64,9 @@ final class SetInput implements LoadInput {
 
     /** @param isRewritten true if an option asks for other files than the set has */
     static SetInput open(
-            String place, List<String> storeArgs, PatientCluster cluster, Fingerprint fingerprint, boolean isRewritten)
+            String given, List<String> storeArgs, PatientCluster cluster, Fingerprint fingerprint, boolean isRewritten)
             throws SourceException, IOException, StoppedException {
+        String place = followLinkToRunSet(given);
         Optional<StoreDirectory> inCluster = find(place, cluster);
         StorePlace opened =
                 Places.open(place, inCluster.map(StoreDirectory::getArgs).orElse(List.of()), storeArgs);
@@ -71,6 +76,21 @@ final class SetInput implements LoadInput {
             opened.close();
             throw e;
         }
+    }
+
+    /** The set of a run is protected from removal by the end of its path, which a symbolic link hides. */
+    private static String followLinkToRunSet(String place) throws IOException {
+        if (Places.isUri(place) || RunSet.at(place).isPresent()) {
+            return place;
+        }
+        String real = String.valueOf(
+                Path.of(place, FileSetLocation.INFO_NAME).toRealPath().getParent());
+        return RunSet.at(real).isPresent() ? real : place;
+    }
+
+    @Override
+    public Optional<RunSet> runSet() {
+        return RunSet.at(place);
     }
 
     private static Optional<StoreDirectory> find(String place, PatientCluster cluster) throws StoppedException {
@@ -98,8 +118,8 @@ final class SetInput implements LoadInput {
     }
 
     @Override
-    public Optional<String> fingerprint() {
-        return Optional.of(fingerprint.text());
+    public Optional<InputIdentity> identity() {
+        return Optional.of(identity);
     }
 
     @Override
@@ -118,13 +138,18 @@ final class SetInput implements LoadInput {
             writer.verify(source, info);
         }
         if (isRewritten || info.partitionCount() != partitions || info.valueVersion() != BulkLoadInfo.VALUE_VERSION) {
-            return writer.reshard(source, fingerprint.text(), partitions);
+            return writer.reshard(source, identity, Lifetime.UNLIMITED, partitions);
         }
         Optional<StoreDirectory> usable = inCluster.filter(found ->
                 source.location().app().equals(writer.app()) && found.getPath().lastIndexOf('/') > 0);
-        if (usable.isPresent()) {
+        // The runs of another cluster would not know that a load of this cluster needs the set.
+        boolean isOfAnotherCluster = runSet().filter(
+                        set -> set.isOfAnotherCluster(writer.target().getClusterId()))
+                .isPresent();
+        if (usable.isPresent() && !isOfAnotherCluster) {
             return new Prepared(
-                    fingerprint.text(),
+                    identity,
+                    Lifetime.UNLIMITED,
                     usable.get().getProvider(),
                     FileSetLocation.ofDirectory(usable.get().getPath()),
                     partitions,
@@ -132,7 +157,7 @@ final class SetInput implements LoadInput {
                     contents.bytes());
         }
         writer.copy(source, info);
-        return writer.prepared(fingerprint.text(), partitions, contents.rows(), contents.bytes());
+        return writer.prepared(identity, Lifetime.UNLIMITED, partitions, contents.rows(), contents.bytes());
     }
 
     @Override

@@ -22,6 +22,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,7 +30,8 @@ import java.nio.file.Files;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Writes the set of one run: by building, copying or resharding. */
-record SetWriter(RunDirectory runs, String run, BuildArguments arguments, Terminal terminal) {
+record SetWriter(
+        RunDirectory runs, String run, QueryLoadTargetResponse target, BuildArguments arguments, Terminal terminal) {
     /** The part of {@code --memory} that the connection to the cluster takes. */
     static final long CLIENT_BYTES = 16L << 20;
 
@@ -41,9 +43,15 @@ record SetWriter(RunDirectory runs, String run, BuildArguments arguments, Termin
         return runs.set(run);
     }
 
-    LoadInput.Prepared prepared(String fingerprint, int partitions, long rows, long bytes) {
+    LoadInput.Prepared prepared(InputIdentity identity, Lifetime lifetime, int partitions, long rows, long bytes) {
         return new LoadInput.Prepared(
-                fingerprint, runs.rootInCluster().getProvider(), runs.setInCluster(run), partitions, rows, bytes);
+                identity,
+                lifetime,
+                runs.rootInCluster().getProvider(),
+                runs.setInCluster(run),
+                partitions,
+                rows,
+                bytes);
     }
 
     private BuildOptions options(int partitions) {
@@ -55,12 +63,12 @@ record SetWriter(RunDirectory runs, String run, BuildArguments arguments, Termin
         FileSetBuilder builder = arguments.builder(runs.store(), location(), options(partitions));
         // The run's own location is empty, which makes a full set that the next run can compare with.
         return isChangesOnly
-                ? builder.changesOnly(new OldRuns(runs).previousSet().orElse(location()))
+                ? builder.changesOnly(new OldRuns(runs).previousSet(target).orElse(location()))
                 : builder;
     }
 
     /** The source may be the run's own set, which is then replaced. */
-    LoadInput.Prepared reshard(FileSetSource source, String fingerprint, int partitions)
+    LoadInput.Prepared reshard(FileSetSource source, InputIdentity identity, Lifetime lifetime, int partitions)
             throws SourceException, IOException, StoppedException {
         terminal.say("rewriting the set for " + CountFormat.of(partitions, "partition"));
         BuildResult result;
@@ -74,7 +82,7 @@ record SetWriter(RunDirectory runs, String run, BuildArguments arguments, Termin
                             source.readInfo().valueVersion())
                     .reshard(terminal.stop(), BuildArguments.show(terminal.display(), new SystemClock().nowMs()));
         }
-        return prepared(fingerprint, partitions, result.rows(), result.bytes());
+        return prepared(identity, lifetime, partitions, result.rows(), result.bytes());
     }
 
     /** Compares every file with the checksum in its manifest. */

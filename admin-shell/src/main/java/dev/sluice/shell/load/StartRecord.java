@@ -1,6 +1,7 @@
 package dev.sluice.shell.load;
 
 import dev.sluice.wire.bulkload.TargetLoad;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a run is about to load. It is stored before the start request, so that the load is recognized even if the reply is never read.
@@ -9,9 +10,17 @@ import dev.sluice.wire.bulkload.TargetLoad;
  * @param directory the set's directory, as the cluster's store names it
  * @param afterLoadId the app's latest load before the request; 0 if there was none
  * @param rows 0 if the set does not record them
+ * @param staleAtMs as in {@link Lifetime}; null in the marker of an earlier release
  */
 record StartRecord(
-        String fingerprint, String provider, String directory, int mode, long afterLoadId, long rows, long bytes) {
+        String fingerprint,
+        String provider,
+        String directory,
+        int mode,
+        long afterLoadId,
+        long rows,
+        long bytes,
+        @Nullable Long staleAtMs) {
     StartRecord {
         // A stored fingerprint may have the digits of its writer's locale.
         StringBuilder ascii = new StringBuilder();
@@ -19,6 +28,10 @@ record StartRecord(
                 .codePoints()
                 .forEach(c -> ascii.appendCodePoint(Character.isDigit(c) ? '0' + Character.digit(c, 10) : c));
         fingerprint = ascii.toString();
+    }
+
+    boolean isStale(long nowWallMs) {
+        return staleAtMs != null && staleAtMs != 0 && staleAtMs <= nowWallMs;
     }
 
     boolean describes(TargetLoad load) {

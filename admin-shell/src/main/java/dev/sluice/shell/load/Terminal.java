@@ -7,13 +7,20 @@ import dev.sluice.shell.ConsoleCheck;
 import dev.sluice.shell.DisplayFormats;
 import dev.sluice.shell.ProgressDisplay;
 import java.io.PrintWriter;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /** The user's side of a run: one progress display on standard error for all steps, and Ctrl-C. */
-record Terminal(PrintWriter err, ProgressDisplay display, StopSignal stop, long startMs) {
+record Terminal(PrintWriter err, ProgressDisplay display, StopSignal stop, long startMs, Set<String> warnings) {
     private static final Clock CLOCK = new SystemClock();
 
     Terminal(PrintWriter err) {
-        this(err, new ProgressDisplay(err, ConsoleCheck.isTerminal()), new StopSignal(), CLOCK.nowMs());
+        this(
+                err,
+                new ProgressDisplay(err, ConsoleCheck.isTerminal()),
+                new StopSignal(),
+                CLOCK.nowMs(),
+                new LinkedHashSet<>());
     }
 
     long elapsedMs() {
@@ -23,6 +30,13 @@ record Terminal(PrintWriter err, ProgressDisplay display, StopSignal stop, long 
     /** Prints a line that stays. */
     void say(String line) {
         display.println(line);
+    }
+
+    /** Prints a warning once, and keeps it for the JSON result. */
+    void warn(String warning) {
+        if (warnings.add(warning)) {
+            say("WARNING: " + warning);
+        }
     }
 
     void showBytes(String step, long bytes) {

@@ -50,7 +50,7 @@ final class FileFingerprinterTest {
         CRC32C second = new CRC32C();
         second.update(covered.toByteArray());
 
-        assertThat(fingerprint(files))
+        assertThat(fingerprint(files).fingerprint())
                 .isEqualTo(
                         String.format(Locale.ROOT, "%d-%08x%08x", covered.size(), first.getValue(), second.getValue()));
     }
@@ -68,7 +68,7 @@ final class FileFingerprinterTest {
     @Test
     void onlyAChangeOfContentDuringTheRunMatchesNoOtherRun() throws Exception {
         Path file = Files.writeString(directory.resolve("rows.tsv"), "old");
-        String before = fingerprint(List.of(file));
+        InputIdentity before = fingerprint(List.of(file));
         try (FileFingerprinter running = new FileFingerprinter(List.of(file), Path::toString)) {
             assertThat(running.await(terminal)).isEqualTo(before);
 
@@ -83,7 +83,7 @@ final class FileFingerprinterTest {
         }
     }
 
-    private String fingerprint(List<Path> files) throws Exception {
+    private InputIdentity fingerprint(List<Path> files) throws Exception {
         try (FileFingerprinter fingerprinter = new FileFingerprinter(files, Path::toString)) {
             return fingerprinter.await(terminal);
         }

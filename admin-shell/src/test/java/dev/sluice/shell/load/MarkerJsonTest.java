@@ -23,7 +23,8 @@ final class MarkerJsonTest {
             List<Object> markers = List.of(
                     random.nextLong(),
                     new RunOwner(text(), random.nextLong(), text(), random.nextInt(9)),
-                    new StartRecord(text(), text(), text(), random.nextInt(), random.nextLong(), 0, Long.MAX_VALUE));
+                    new StartRecord(
+                            text(), text(), text(), random.nextInt(), random.nextLong(), 0, Long.MAX_VALUE, 7L));
             for (Object marker : markers) {
                 assertThat(MAPPER.readValue(MarkerJson.write(marker), marker.getClass()))
                         .isEqualTo(marker);
@@ -38,6 +39,14 @@ final class MarkerJsonTest {
         String json = "{'later':{'pid':[9]},'pid':1,'machine':'m','startTicks':'s','renewedAtMs':2,'more':null}";
 
         assertThat(MarkerJson.read(bytes(json), RunOwner.class)).isEqualTo(new RunOwner("m", 1, "s", 2));
+    }
+
+    @Test
+    void theStartRecordOfAnEarlierReleaseNeverBecomesStale() throws IOException {
+        String json = "{'fingerprint':'f','provider':'p','directory':'d','mode':2,'afterLoadId':3,'rows':4,'bytes':5}";
+
+        assertThat(MarkerJson.read(bytes(json), StartRecord.class).isStale(Long.MAX_VALUE))
+                .isFalse();
     }
 
     @Test

@@ -11,10 +11,13 @@ import dev.sluice.client.ScanOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.SystemClock;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.SharedCluster;
+import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
 import java.io.ByteArrayInputStream;
@@ -57,12 +60,24 @@ class LoadCommandTest {
     private Path directory;
 
     private final String app = "app" + APPS.incrementAndGet();
+    private final Instant started = Instant.now();
+
+    /** Added to the command's wall clock. */
+    private Duration clockAhead = Duration.ZERO;
 
     private record Run(int exitCode, JsonNode json, String err) {
         Run exits(int expected) {
             assertThat(exitCode).as("%s%n%s", json, err).isEqualTo(expected);
             assertThat(json.path("exit_code").asInt(-1)).isEqualTo(expected);
             return this;
+        }
+
+        String result() {
+            return json.path("result").asText();
+        }
+
+        String warnings() {
+            return json.path("warnings").toString();
         }
 
         long loadId() {
@@ -109,8 +124,10 @@ class LoadCommandTest {
         load(directory.resolve("missing.csv").toString()).exits(1);
         load(export("a", 1), "-p", "3").exits(2);
         load(export("a", 1), "--changes-only").exits(2);
-        load(export("a", 1), "--replicas=5").exits(4);
-        assertThat(load(export("a", 1), "--replicas=3", "--dry-run").exits(4).err())
+        load(export("a", 1), "--replicas=3").exits(5);
+        load(export("a", 1), "--replicas=99").exits(4);
+        load(export("a", 1), "--replicas=99", "--dry-run").exits(4);
+        assertThat(load(export("a", 1), "--replicas=3", "--dry-run").exits(5).err())
                 .contains("only 2 live replica servers");
         assertThat(load(export("a", 1), "--env=bulk_load.min_size=90").exits(2).err())
                 .contains("'bulk_load.min_size' is not supported");
@@ -369,6 +386,10 @@ class LoadCommandTest {
 
             run(old, export("a", 1), "--app", app, "--mode=replace", "--force", "--changes-only")
                     .exits(4);
+            assertThat(run(old, export("a", 1), "--app", app, "--mode=replace", asOf(1), "--if-newer")
+                            .exits(4)
+                            .err())
+                    .contains("format version");
             assertThat(old.metaState(0).findApp(app)).isEmpty();
             run(old, export("a", 1), "--app", app, "--mode=replace", "--force", "-p", "1")
                     .exits(0);
@@ -410,6 +431,246 @@ class LoadCommandTest {
                     .contains("waiting for replica servers: 0 of 3 registered", "no replica server is alive")
                     .doesNotContain("built", "upgrade");
         }
+    }
+
+    @Test
+    void aRerunLoadsAgainOnceHalfOfATtlHasPassed() throws IOException {
+        String file = exportWithTtl(3600);
+        long first = load(file, "-p", "1").loadId();
+        forgetReport();
+        assertThat(load(file).loadId()).isEqualTo(first);
+        forgetReport();
+
+        clockAhead = Duration.ofMinutes(31);
+
+        assertThat(load(file).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void aRerunReplacesItsHeldLoadOnceTheRowsHaveExpired() throws IOException {
+        String rows =
+                "hash_key,value,sluice_expire_at\nkey0,a0," + Instant.now().plusSeconds(3600);
+        String file = Files.writeString(directory.resolve("fixed.csv"), rows).toString();
+        long first = load(file, "--hold", "-p", "1").loadId();
+        clockAhead = Duration.ofMinutes(50);
+        assertThat(load(file, "--hold").loadId()).isEqualTo(first);
+
+        clockAhead = Duration.ofHours(2);
+
+        assertThat(load(file, "--hold").loadId()).isGreaterThan(first);
+        assertThat(client.admin().queryBulkLoad(app).isHeld()).isTrue();
+    }
+
+    @Test
+    void anOlderExportIsReportedOrRefused() throws IOException {
+        replace("monday", 48, "-p", "1").exits(0);
+        assertThat(replace("tuesday", 24).exits(0).warnings()).isEqualTo("[]");
+
+        assertThat(replace("monday", 48, "--dry-run").exits(0).warnings()).contains("older");
+        Run refused = replace("monday", 48, "--if-newer").exits(4);
+        assertThat(refused.result()).isEqualTo("not_newer");
+        assertThat(refused.err()).doesNotContain("built");
+        replace("monday", 48, "--if-newer", "--dry-run").exits(4);
+        assertThat(replace("corrected", 24, "--if-newer").exits(4).err()).contains("same as-of time");
+        load(export("a", 10), "--mode=replace", "--if-newer").exits(2);
+        load(export("a", 10), asOf(1), "--if-newer").exits(2);
+        assertRows("tuesday", 10);
+
+        Run late = replace("monday", 48).exits(0);
+        assertThat(late.err()).containsOnlyOnce("WARNING");
+        assertThat(late.warnings()).contains("older");
+        assertRows("monday", 10);
+    }
+
+    @Test
+    void aDuplicateRunKeepsTheWayBack() throws IOException {
+        long good = replace("good", 48, "--if-newer", "-p", "1").loadId();
+        replace("bad", 24).exits(0);
+        Path moved = Files.move(Path.of(export("bad", 10)), directory.resolve("moved.csv"));
+
+        Run duplicate = load(moved.toString(), "--mode=replace", asOf(24), "--if-newer", "--hold");
+
+        assertThat(duplicate.exits(0).result()).isEqualTo("already_served");
+        assertThat(duplicate.err()).doesNotContain("built");
+        client.admin().rollbackBulkLoad(app, good);
+        await().until(() -> client.admin().queryBulkLoad(app).isEnded());
+        assertRows("good", 10);
+        assertThat(replace("good", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        assertThat(replace("fixed", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
+    }
+
+    @Test
+    void onlyAMergeWithAnAsOfTimeMakesTheDataNewer() throws IOException {
+        replace("monday", 48, "-p", "1").exits(0);
+        load(export("patch", 1)).exits(0);
+        assertThat(replace("monday", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
+
+        load(export("delta", 1), asOf(6)).exits(0);
+
+        replace("noon", 12, "--if-newer").exits(4);
+        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        String soon = "--as-of=" + Instant.now().plusSeconds(50);
+        for (String result : List.of("loaded", "already_served")) {
+            assertThat(load(export("c", 10), "--mode=replace", soon, "--if-newer")
+                            .exits(0)
+                            .result())
+                    .isEqualTo(result);
+        }
+    }
+
+    @Test
+    void theOrderOfExportsIsCheckedAgainAtTheStart() throws IOException {
+        replace("sunday", 72, "-p", "1").exits(0);
+        replace("tuesday", 24, "--hold").exits(0);
+        Path copy = Files.copy(Path.of(export("tuesday", 10)), directory.resolve("copy.csv"));
+        CompletableFuture<Run> duplicate = waitingLoad(copy.toString(), "--mode=replace", asOf(24), "--if-newer");
+        CompletableFuture<Run> late = waitingLoad(export("monday", 10), "--mode=replace", asOf(48), "--if-newer");
+
+        client.admin().publishBulkLoad(List.of(app));
+
+        assertThat(late.join().exits(4).result()).isEqualTo("not_newer");
+        assertThat(duplicate.join().exits(0).result()).isEqualTo("already_served");
+        assertRows("tuesday", 10);
+    }
+
+    @Test
+    void anExportWhoseRowsHaveAllExpiredIsNoLongerServed() throws IOException {
+        String[] arguments = {exportWithTtl(1), "--mode=replace", asOf(1), "--if-newer", "-p", "1"};
+        long first = load(arguments).loadId();
+        await().until(() -> client.table(app).count(ScanOptions.all()).join() == 0);
+
+        assertThat(load(arguments).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void theShellComparesExportsToo() throws IOException {
+        Path set = build("a", app, 1);
+        replace("sunday", 72, "-p", "1").exits(0);
+        load(set.toString(), "--mode=replace", asOf(24)).exits(0);
+        String start = "start_bulk_load -c onebox -p local_service --mode replace -a " + app + " -r "
+                + directory.resolve("built") + " ";
+
+        assertThat(shell(0, start + asOf(24) + " --if-newer --watch")).contains("already serves");
+        assertThat(shell(1, start + asOf(48) + " --if-newer")).contains("ERR_VERSION_OUTDATED", "older");
+        assertThat(shell(1, start + "--if-newer")).contains("--as-of");
+        assertThat(shell(0, start + asOf(48) + " --dry-run")).contains("WARNING", "older");
+        assertThat(client.admin().loadHistory(app)).hasSize(2);
+        assertThat(shell(0, start + asOf(48) + " --watch")).contains("WARNING", "older");
+    }
+
+    @Test
+    void aServerThatIsDownDelaysANewAppOrIsReported() throws IOException {
+        Map<String, String> options = Map.of("meta_server.node_lease_ms", "1000", "meta_server.node_grace_ms", "1500");
+        try (Onebox small = Onebox.start(
+                OneboxLayout.onFreePorts(directory.resolve("small"), 1, 3).with(options))) {
+            String file = export("a", 1);
+            small.stopReplicaServer(1);
+
+            await().until(() ->
+                    run(small, file, "--app", app, "--replicas=3", "--dry-run").exitCode() == 5);
+
+            run(small, file, "--app", app, "--replicas=3", "--timeout=1s").exits(5);
+            assertThat(run(small, file, "--app", app, "-p", "1").exits(0).warnings())
+                    .contains("2 replicas instead of 3");
+        }
+    }
+
+    @Test
+    void anEarlierRunsSetSurvivesTheRunThatLoadsIt() throws IOException {
+        load(export("a", 10), "-p", "1").exits(0);
+        Path set = files("bulk_load_info").get(0).resolveSibling("");
+        List<Path> before = filesIn(set, "");
+        Path link = Files.createSymbolicLink(
+                Files.createDirectories(directory.resolve("links")).resolve(app), set);
+
+        load(set.toString()).exits(0);
+        load(link.toString()).exits(0);
+        assertThat(load(link + "/.", "--compression=none").exits(0).err()).contains("rewriting");
+        client.admin().dropApp(app, 3600);
+        run(onebox, set.toString(), "--app=" + app + "_copy", "--root=" + root())
+                .exits(0);
+
+        assertThat(filesIn(set, "")).isEqualTo(before);
+    }
+
+    @Test
+    void theSetsOfDroppedAndRenamedAppsAreRemovedOnceNothingNeedsThem() throws IOException {
+        load(export("a", 2000), "--mode=replace", "--changes-only", "-p", "1").exits(0);
+        Path runs = files(".start").get(0).resolveSibling("");
+        Path foreign = leftover(
+                Files.createDirectories(root().resolve("sluice-load/other-cluster/gone")),
+                "20260101T000000Z-0000000a",
+                0);
+        String renamed = "--app=" + app + "_renamed";
+        String other = "--app=" + app + "_other";
+        client.admin().renameApp(app, app + "_renamed");
+
+        run(onebox, export("b", 1), other, "--root=" + root(), "-p", "1").exits(0);
+        assertThat(files("bulk_load_info")).hasSize(2);
+        client.admin().dropApp(app + "_other", 3600);
+        List<Path> before = files("");
+        run(onebox, export("b", 1), renamed, "--root=" + root(), "--dry-run").exits(0);
+        assertThat(files("")).isEqualTo(before);
+        Run next = run(onebox, export("a", 2010), renamed, "--root=" + root(), "--mode=replace", "--changes-only");
+
+        assertThat(next.exits(0).err()).contains("reused from the previous set");
+        assertThat(runs).doesNotExist();
+        assertThat(files("bulk_load_info")).hasSize(1);
+        assertThat(foreign).exists();
+    }
+
+    @Test
+    void aResultThatCannotBePrintedIsReportedByTheRerun() throws IOException {
+        String file = export("a", 10);
+        PrintWriter closed = new PrintWriter(new StringWriter());
+        closed.close();
+        CommandLine command =
+                new CommandLine(new LoadCommand()).setOut(closed).setErr(new PrintWriter(new StringWriter()));
+
+        assertThat(command.execute(file, "--app=" + app, "--root=" + root(), "--json", "-p=1", meta(onebox)))
+                .isEqualTo(6);
+
+        assertRows("a", 10);
+        assertThat(load(file).exits(0).json().path("attached").asBoolean()).isTrue();
+    }
+
+    private Run replace(String value, int hoursAgo, String... more) throws IOException {
+        return load(Stream.concat(Stream.of(export(value, 10), "--mode=replace", asOf(hoursAgo)), Stream.of(more))
+                .toArray(String[]::new));
+    }
+
+    private String asOf(int hoursAgo) {
+        return "--as-of=" + started.minus(Duration.ofHours(hoursAgo));
+    }
+
+    private String exportWithTtl(int seconds) throws IOException {
+        return Files.writeString(directory.resolve("ttl.csv"), "hash_key,value,ttl\nkey0,a0," + seconds + "\n")
+                .toString();
+    }
+
+    /** Returns once the run has built its set, and waits for another load. */
+    private CompletableFuture<Run> waitingLoad(String... arguments) {
+        StringWriter err = new StringWriter();
+        CompletableFuture<Run> run = CompletableFuture.supplyAsync(
+                () -> run(onebox, err, withAppAndRoot(arguments)), task -> new Thread(task).start());
+        await().until(() -> run.isDone() || err.toString().contains("waiting: load"));
+        assertThat(run).isNotDone();
+        return run;
+    }
+
+    private static String shell(int exitCode, String line) {
+        StringWriter text = new StringWriter();
+        int code = new CommandLine(new ShellCommand())
+                .setOut(new PrintWriter(text))
+                .setErr(new PrintWriter(text))
+                .execute(meta(onebox), "-c", line);
+        assertThat(code).as("%s", text).isEqualTo(exitCode);
+        return text.toString();
+    }
+
+    private static String meta(Onebox cluster) {
+        return "--meta=" + cluster.layout().metaServers().get(0);
     }
 
     private static void publishes(String action) {
@@ -497,27 +758,37 @@ class LoadCommandTest {
     }
 
     private Run load(String... arguments) {
-        return run(
-                onebox,
-                Stream.concat(Stream.of(arguments), Stream.of("--app=" + app, "--root=" + root()))
-                        .toArray(String[]::new));
+        return run(onebox, withAppAndRoot(arguments));
     }
 
-    private static Run run(Onebox cluster, String... arguments) {
+    private String[] withAppAndRoot(String... arguments) {
+        return Stream.concat(Stream.of(arguments), Stream.of("--app=" + app, "--root=" + root()))
+                .toArray(String[]::new);
+    }
+
+    private Run run(Onebox cluster, String... arguments) {
         return run(cluster, new StringWriter(), arguments);
     }
 
-    private static Run run(Onebox cluster, StringWriter err, String... arguments) {
+    private Run run(Onebox cluster, StringWriter err, String... arguments) {
+        Clock clock = new Clock() {
+            private final Clock system = new SystemClock();
+
+            @Override
+            public long nowMs() {
+                return system.nowMs();
+            }
+
+            @Override
+            public long wallMs() {
+                return system.wallMs() + clockAhead.toMillis();
+            }
+        };
         StringWriter out = new StringWriter();
-        int code = new CommandLine(new LoadCommand())
+        int code = new CommandLine(new LoadCommand(clock))
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
-                .execute(Stream.concat(
-                                Stream.of(arguments),
-                                Stream.of(
-                                        "--json",
-                                        "--meta="
-                                                + cluster.layout().metaServers().get(0)))
+                .execute(Stream.concat(Stream.of(arguments), Stream.of("--json", meta(cluster)))
                         .toArray(String[]::new));
         try {
             return new Run(code, new ObjectMapper().readTree(out.toString()), err.toString());

@@ -286,6 +286,9 @@ final class NightlyJob {
             }
             if (has(Trait.AS_OF)) {
                 arguments.add("--as-of=" + cluster.clock().nightBefore(firstKeptDay));
+                if (mode == LoadMode.REPLACE && !has(Trait.LATE)) {
+                    arguments.add("--if-newer");
+                }
             }
             return arguments;
         }

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SavedApp;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
@@ -259,7 +260,8 @@ public final class RestoreHandlers {
                 .findFirst()
                 .or(() -> found.info.savedApp().map(SavedApp::epoch))
                 .orElse(nowMs);
-        return LoadStarted.of(state, plan, new LoadOrigin(caller.who(), nowMs, Math.min(checkpointMs, nowMs), true));
+        long dataAtMs = Math.min(checkpointMs, nowMs);
+        return LoadStarted.of(state, plan, new LoadOrigin(caller.who(), nowMs, dataAtMs, true, Export.at(dataAtMs)));
     }
 
     /** Replaces the envs, since the app may have been created for a different checkpoint. */

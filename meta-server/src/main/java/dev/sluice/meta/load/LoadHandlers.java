@@ -33,6 +33,8 @@ import dev.sluice.wire.bulkload.ClearBulkLoadStateRequest;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
 import dev.sluice.wire.bulkload.ControlBulkLoadResponse;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.PublishBulkLoadRequest;
 import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
@@ -126,7 +128,7 @@ public final class LoadHandlers {
                     caller,
                     check,
                     new LoadStartCheck.Found(
-                            new LoadSource("", "", "", check.app().name()), List.of()));
+                            new LoadSource("", "", "", check.app().name()), List.of(), ""));
         }
         String owner = StoreExecutors.owner(
                 request.getRemoteRootPath() + "/" + request.getClusterName(),
@@ -140,9 +142,11 @@ public final class LoadHandlers {
         return asked.handle((source, failure) -> Optional.ofNullable(failure))
                 .thenCompose(failure -> failure.isPresent()
                         ? CompletableFuture.completedFuture(refused(check, failure.get()))
-                        : check.isDryRun()
-                                ? forecast(check, asked.join().source())
-                                : record(caller, check, asked.join()));
+                        : check.isDryRun() ? forecast(check, asked.join()) : record(caller, check, asked.join()));
+    }
+
+    private static StartBulkLoadResponse served(ExportVerdict verdict) {
+        return started(ErrorCode.ERR_OK, verdict.getMessage()).setVerdict(verdict);
     }
 
     private static StartBulkLoadResponse refused(Refusal refusal) {
@@ -161,6 +165,11 @@ public final class LoadHandlers {
             Caller caller, LoadStartCheck check, LoadStartCheck.Found found) {
         return leader.submit((state, wallMs) -> {
             try {
+                long nowMs = leader.clock().medianMs();
+                ExportVerdict verdict = check.judge(state, found, nowMs);
+                if (verdict.getOrder() == ExportOrder.SERVED) {
+                    return Decision.reply(served(verdict));
+                }
                 LoadPlan plan = driver.historyReach()
                         .requireReached(check.plan(state, wallMs, found.source(), options))
                         .confinedTo(found.allowedSets(), state.format());
@@ -169,8 +178,10 @@ public final class LoadHandlers {
                 if (plan.conditionsOrNone().minSizePercent() > 0) {
                     reply.setSizeGuarded(true);
                 }
-                long nowMs = leader.clock().medianMs();
-                LoadOrigin origin = new LoadOrigin(caller.who(), nowMs, check.dataAtMs(nowMs), false);
+                if (verdict.getOrder() != ExportOrder.NEWER) {
+                    reply.setVerdict(verdict);
+                }
+                LoadOrigin origin = check.origin(caller.who(), found, nowMs);
                 return driver.faults().propose(reply, List.of(LoadStarted.of(state, plan, origin)));
             } catch (Refusal e) {
                 return Decision.reply(refused(e));
@@ -179,14 +190,20 @@ public final class LoadHandlers {
     }
 
     /** A dry run: performs all checks that need no download, and commits nothing. */
-    private CompletableFuture<StartBulkLoadResponse> forecast(LoadStartCheck check, LoadSource source) {
+    private CompletableFuture<StartBulkLoadResponse> forecast(LoadStartCheck check, LoadStartCheck.Found found) {
         CompletableFuture<StartBulkLoadResponse> answer = new CompletableFuture<>();
         loop.execute(() -> {
             MetaState state = leader.state();
             AppLoad load;
+            ExportVerdict verdict;
             try {
+                verdict = check.judge(state, found, leader.clock().medianMs());
+                if (verdict.getOrder() == ExportOrder.SERVED) {
+                    answer.complete(served(verdict));
+                    return;
+                }
                 load = AppLoad.start(
-                        driver.historyReach().requireReached(check.plan(state, loop.wallMs(), source, options)),
+                        driver.historyReach().requireReached(check.plan(state, loop.wallMs(), found.source(), options)),
                         LoadStarted.partitions(state, check.app().id()));
             } catch (Refusal e) {
                 answer.complete(refused(e));
@@ -196,14 +213,18 @@ public final class LoadHandlers {
                     .read(
                             load,
                             state.format(),
-                            pins -> loop.execute(() -> finishForecast(state, load, pins, answer)),
+                            pins -> loop.execute(() -> finishForecast(state, load, pins, verdict, answer)),
                             error -> answer.complete(started(error.code(), error.message())));
         });
         return answer;
     }
 
     private void finishForecast(
-            MetaState state, AppLoad load, List<ManifestPin> pins, CompletableFuture<StartBulkLoadResponse> answer) {
+            MetaState state,
+            AppLoad load,
+            List<ManifestPin> pins,
+            ExportVerdict verdict,
+            CompletableFuture<StartBulkLoadResponse> answer) {
         var unused = SizeGuard.check(state, load.plan(), pins, driver.nodes())
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
@@ -216,8 +237,9 @@ public final class LoadHandlers {
                     answer.complete(rejection
                             .or(() -> SpaceCheck.findShortage(load, pins, driver.nodes()))
                             .map(error -> started(error.code(), error.message()))
-                            .orElseGet(() ->
-                                    started(ErrorCode.ERR_OK, DryRunReport.describe(load, pins, driver.nodes()))));
+                            .orElseGet(
+                                    () -> started(ErrorCode.ERR_OK, DryRunReport.describe(load, pins, driver.nodes()))
+                                            .setVerdict(verdict)));
                 }));
     }
 

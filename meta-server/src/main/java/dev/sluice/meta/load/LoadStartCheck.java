@@ -3,6 +3,7 @@ package dev.sluice.meta.load;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.PublishConditions;
@@ -19,8 +20,12 @@ import dev.sluice.meta.access.SetOwners;
 import dev.sluice.meta.access.StoredSet;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.LoadOrigin;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.util.List;
@@ -127,9 +132,52 @@ final class LoadStartCheck {
         return request.isDryRun();
     }
 
-    /** The latest time at which the rows of a load that starts now can have been current. */
-    long dataAtMs(long nowMs) {
-        return request.isSetAsOfMs() ? Math.min(request.getAsOfMs(), nowMs) : nowMs;
+    /** What the history records about the load if it starts now. */
+    LoadOrigin origin(String who, Found found, long nowMs) {
+        if (!request.isSetAsOfMs()) {
+            return new LoadOrigin(who, nowMs, nowMs, false, mode == LoadMode.REPLACE ? Export.at(nowMs) : null);
+        }
+        return new LoadOrigin(who, nowMs, Math.min(request.getAsOfMs(), nowMs), false, export(found));
+    }
+
+    private Export export(Found found) {
+        ExportCheck given = exportCheck();
+        return new Export(
+                request.getAsOfMs(),
+                given.getContent().isEmpty() ? found.content() : given.getContent(),
+                given.getExpiresAtMs());
+    }
+
+    private ExportCheck exportCheck() {
+        return request.isSetExportCheck() ? request.getExportCheck() : new ExportCheck();
+    }
+
+    /** Repeats the checks against {@code state}, and compares the export with the app's data. A served export is not to be loaded. */
+    ExportVerdict judge(MetaState state, Found found, long nowMs) throws Refusal {
+        App now = of(state, request).app;
+        boolean ifNewer = exportCheck().isIfNewer();
+        if (exportCheck().getContent().length() > Export.CONTENT_CHARACTERS_MAX) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    "the identifier of the export has more than " + Export.CONTENT_CHARACTERS_MAX + " characters");
+        }
+        if (mode != LoadMode.REPLACE || !request.isSetAsOfMs()) {
+            if (ifNewer) {
+                throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "--if-newer requires --mode replace and --as-of");
+            }
+            return new ExportVerdict();
+        }
+        if (ifNewer && state.format() < Export.SINCE) {
+            throw new Refusal(
+                    ErrorCode.ERR_INVALID_STATE,
+                    "--if-newer needs format version " + Export.SINCE + ", but the cluster writes " + state.format()
+                            + ": finish the upgrade (see cluster_info)");
+        }
+        ExportVerdict verdict = ExportComparison.judge(state, now, export(found), ifNewer, nowMs);
+        if (ifNewer && (verdict.getOrder() == ExportOrder.OLDER || verdict.getOrder() == ExportOrder.SAME_TIME)) {
+            throw new Refusal(ErrorCode.ERR_VERSION_OUTDATED, verdict.getMessage());
+        }
+        return verdict;
     }
 
     /** True for a rollback, which reads no files. */
@@ -229,8 +277,13 @@ final class LoadStartCheck {
         return priority;
     }
 
-    /** @param allowedSets as {@link LoadPlan#allowedSets}; empty if the client may read everything */
-    record Found(LoadSource source, List<String> allowedSets) {}
+    /**
+     * The set of a load.
+     *
+     * @param allowedSets as {@link LoadPlan#allowedSets}; empty if the client may read everything
+     * @param content as {@link Export#content}
+     */
+    record Found(LoadSource source, List<String> allowedSets, String content) {}
 
     /** The checks that need the store: it exists and holds a file set that the client may read and that fits the app. Blocks. */
     Found findSource(BlockStores stores, MetaState state, Permissions client) throws Refusal {
@@ -258,7 +311,8 @@ final class LoadStartCheck {
         }
         return new Found(
                 new LoadSource(request.getFileProviderType(), location.root(), location.cluster(), location.app()),
-                StoredSet.names(reached));
+                StoredSet.names(reached),
+                Export.contentOf(info.manifestDigests()));
     }
 
     private List<StoredSet> requireReadable(

@@ -1,6 +1,7 @@
 package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
@@ -13,8 +14,13 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.LoadHistory;
+import dev.sluice.meta.state.LoadOrigin;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportVerdict;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StoreDirectory;
@@ -26,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 
 /**
  * Tells {@code sluice load} about an app, its loads and the store of a directory. One request has it all, because the administrator of an
@@ -39,6 +46,7 @@ public record LoadTargetHandler(
         StoreExecutors storeThreads,
         String defaultRoot,
         IntSupplier replicaCountOfNewApp,
+        IntSupplier replicaCountMax,
         IntSupplier liveNodes,
         Function<Map<String, String>, Optional<String>> findEnvProblem) {
     /** The pool for places whose store is not known yet. */
@@ -58,7 +66,13 @@ public record LoadTargetHandler(
         if (problem.isPresent()) {
             return CompletableFuture.completedFuture(reply(ErrorCode.ERR_INVALID_PARAMETERS, problem.get()));
         }
-        QueryLoadTargetResponse target = describe(leader.state(), request.getAppName(), envs);
+        MetaState state = leader.state();
+        QueryLoadTargetResponse target = describe(state, request.getAppName(), envs);
+        if (request.isSetExportCheck()) {
+            state.findApp(request.getAppName())
+                    .filter(app -> !isAboutToChange(state, app))
+                    .ifPresent(app -> target.setVerdict(judge(state, app, request)));
+        }
         if (!request.isSetPlace()) {
             return CompletableFuture.completedFuture(target);
         }
@@ -73,6 +87,21 @@ public record LoadTargetHandler(
                     }
                 },
                 storeThreads.of(UNKNOWN_STORE, request.getPlace()));
+    }
+
+    private static boolean isAboutToChange(MetaState state, App app) {
+        return state.loads()
+                .find(app.id())
+                .filter(load -> load.phase().isLoading()
+                        && (load.plan().isRollback() || load.phase().isPublished()))
+                .isPresent();
+    }
+
+    private ExportVerdict judge(MetaState state, App app, QueryLoadTargetRequest request) {
+        ExportCheck check = request.getExportCheck();
+        Export export = new Export(request.getAsOfMs(), check.getContent(), check.getExpiresAtMs());
+        return ExportComparison.judge(
+                state, app, export, check.isIfNewer(), leader.clock().medianMs());
     }
 
     private StoreDirectory locate(QueryLoadTargetRequest request) throws SourceException, BlockStoreException {
@@ -95,7 +124,16 @@ public record LoadTargetHandler(
                 .setFormat(state.format())
                 .setReplicaCountOfNewApp(replicaCountOfNewApp.getAsInt())
                 .setLiveNodes(liveNodes.getAsInt())
-                .setSetsInUse(setsInUse(state, name));
+                .setReplicaCountMax(replicaCountMax.getAsInt())
+                .setKnownNodes((int) state.nodes().stream()
+                        .filter(node -> !state.isDraining(node.address()))
+                        .count())
+                .setSetsInUse(Stream.concat(setsOfLoads(state, name), setsOfRenamedApps(state, name))
+                        .toList())
+                .setHasAllLoads(state.format() >= LoadOrigin.SINCE
+                        && state.findApp(name).stream()
+                                .allMatch(app ->
+                                        state.loadHistoryOf(app.id()).loads().size() < LoadHistory.LOADS_MAX));
         state.findApp(name)
                 .ifPresent(app -> target.setAppId(app.id())
                         .setPartitionCount(app.partitionCount())
@@ -119,13 +157,24 @@ public record LoadTargetHandler(
     }
 
     /** Includes the loads of apps that have been renamed or dropped. */
-    private static List<String> setsInUse(MetaState state, String name) {
+    private static Stream<String> setsOfLoads(MetaState state, String name) {
         return state.loads().byApp().values().stream()
                 .filter(load -> load.phase().isLoading())
                 .map(AppLoad::plan)
                 .filter(plan -> !plan.isRollback() && plan.source().app().equals(name))
-                .map(plan -> plan.source().location().directory())
-                .toList();
+                .map(plan -> plan.source().location().directory());
+    }
+
+    /** The next changes-only build of a renamed app compares with the set of its last replace. */
+    private static Stream<String> setsOfRenamedApps(MetaState state, String formerName) {
+        return state.apps().stream()
+                .filter(app -> app.isAvailable() && !app.name().equals(formerName))
+                .flatMap(app -> state.loadHistoryOf(app.id()).loads().stream()
+                        .filter(load -> load.mode() == LoadMode.REPLACE.getValue() && load.hasSucceeded())
+                        .limit(1))
+                .map(RecordedLoad::source)
+                .filter(source -> source.app().equals(formerName))
+                .map(LoadTargetHandler::directory);
     }
 
     private static List<TargetLoad> loads(MetaState state, App app) {

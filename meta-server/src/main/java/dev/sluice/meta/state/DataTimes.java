@@ -1,25 +1,38 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.Collections;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * When the loaded rows of an app's generations were current. Separate from the list of loads, so that failed loads cannot evict it.
  *
  * @param generation the current generation
  * @param byGeneration Unix time, for the current generation and the latest others
+ * @param exports for those of these generations that have had a load with an {@link Export}; null if none has
  */
-public record DataTimes(long generation, SortedMap<Long, Long> byGeneration) {
-    static final DataTimes NONE = new DataTimes(0, Collections.emptySortedMap());
+public record DataTimes(
+        long generation,
+        SortedMap<Long, Long> byGeneration,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable SortedMap<Long, GenerationExports> exports) {
+    static final DataTimes NONE = new DataTimes(0, Collections.emptySortedMap(), null);
 
     private static final int GENERATIONS_MAX = 100;
 
     public DataTimes {
         byGeneration = Collections.unmodifiableSortedMap(new TreeMap<>(byGeneration));
+        exports =
+                exports == null || exports.isEmpty() ? null : Collections.unmodifiableSortedMap(new TreeMap<>(exports));
+    }
+
+    GenerationExports exportsOf(long ofGeneration) {
+        return exports == null ? GenerationExports.NONE : exports.getOrDefault(ofGeneration, GenerationExports.NONE);
     }
 
     /** The time of the rows that clients read; empty if no known load has contributed to them. */
@@ -36,7 +49,7 @@ public record DataTimes(long generation, SortedMap<Long, Long> byGeneration) {
     /** Accounts for a successful load. */
     DataTimes after(RecordedLoad load) {
         if (load.mode() == LoadMode.ROLLBACK.getValue()) {
-            return new DataTimes(load.rollbackTo(), byGeneration);
+            return new DataTimes(load.rollbackTo(), byGeneration, exports);
         }
         long changed = load.mode() == LoadMode.REPLACE.getValue() ? load.loadId() : generation;
         SortedMap<Long, Long> times = new TreeMap<>(byGeneration);
@@ -50,6 +63,12 @@ public record DataTimes(long generation, SortedMap<Long, Long> byGeneration) {
             times.remove(
                     times.firstKey() == changed ? times.tailMap(changed + 1).firstKey() : times.firstKey());
         }
-        return new DataTimes(changed, times);
+        SortedMap<Long, GenerationExports> nextExports = exports == null ? new TreeMap<>() : new TreeMap<>(exports);
+        Export export = load.origin().export();
+        if (export != null) {
+            nextExports.put(changed, exportsOf(changed).after(load, export));
+        }
+        nextExports.keySet().retainAll(times.keySet());
+        return new DataTimes(changed, times, nextExports);
     }
 }

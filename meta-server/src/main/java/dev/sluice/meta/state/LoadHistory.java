@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -33,6 +34,17 @@ public record LoadHistory(int appId, List<RecordedLoad> loads, DataTimes dataTim
 
     public Optional<RecordedLoad> find(long loadId) {
         return loads.stream().filter(load -> load.loadId() == loadId).findFirst();
+    }
+
+    /** The exports that clients read. A replace before format version 8 has left only its time, under the id of its generation. */
+    public GenerationExports servedExports() {
+        GenerationExports recorded = dataTimes.exportsOf(dataTimes.generation());
+        return recorded.base() != null
+                ? recorded
+                : find(dataTimes.generation())
+                        .map(load ->
+                                new GenerationExports(Export.at(load.origin().dataAtMs()), recorded.mergedAsOfMs()))
+                        .orElse(recorded);
     }
 
     /** True if the given load is the newest in the history. */

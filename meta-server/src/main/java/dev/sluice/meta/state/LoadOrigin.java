@@ -1,13 +1,23 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.sluice.bulkload.load.Export;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What the history records about a load beyond its plan. Times are Unix time.
  *
  * @param who the authenticated user, else the client's address
  * @param startedAtMs by the median of the cluster's clocks, unlike the time in the plan
  * @param dataAtMs the latest time at which the rows can have been current; unused for a rollback
+ * @param export null before format version 8, and for a load that adds to the app's rows without an as-of time
  */
-public record LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore) {
+public record LoadOrigin(
+        String who,
+        long startedAtMs,
+        long dataAtMs,
+        boolean isRestore,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Export export) {
     /** The format version that introduced the history. */
     public static final int SINCE = 7;
 
@@ -15,5 +25,23 @@ public record LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean is
 
     public LoadOrigin {
         who = RecordedLoad.truncate(who, WHO_CHARACTERS_MAX);
+    }
+
+    public LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore) {
+        this(who, startedAtMs, dataAtMs, isRestore, null);
+    }
+
+    /** The format version that this origin needs. */
+    int since() {
+        return export == null ? SINCE : Export.SINCE;
+    }
+
+    /** What a cluster that writes the given format version can record. */
+    @Nullable
+    LoadOrigin inFormat(int format) {
+        if (format >= since()) {
+            return this;
+        }
+        return format >= SINCE ? new LoadOrigin(who, startedAtMs, dataAtMs, isRestore) : null;
     }
 }

@@ -40,7 +40,7 @@ public sealed interface LoadRecord extends MetaRecord {
 
         /** Starts a load that enters the history, if the cluster's format version has one. */
         public static LoadStarted of(MetaState state, LoadPlan plan, LoadOrigin origin) {
-            return new LoadStarted(plan, state.format() >= LoadOrigin.SINCE ? origin : null);
+            return new LoadStarted(plan, origin.inFormat(state.format()));
         }
 
         @Override
@@ -54,7 +54,7 @@ public sealed interface LoadRecord extends MetaRecord {
                     Math.max(
                             plan.conditions() == null ? FormatVersions.FIRST : PublishConditions.SINCE,
                             plan.allowedSets() == null ? FormatVersions.FIRST : LoadPlan.CONFINED_SINCE),
-                    origin == null ? FormatVersions.FIRST : LoadOrigin.SINCE);
+                    origin == null ? FormatVersions.FIRST : origin.since());
         }
 
         @Override

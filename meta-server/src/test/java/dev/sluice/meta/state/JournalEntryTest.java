@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
@@ -188,7 +189,15 @@ class JournalEntryTest {
                     0,
                     9950,
                     null,
-                    List.of("c/users"))));
+                    List.of("c/users"))),
+            new LoadRecord.LoadStarted(
+                    new LoadPlan(9960, 1001, new LoadSource("local", "r", "c", "users"), 2, 0, "full", 2, 0, 9960),
+                    new LoadOrigin("alice", 9961, 9000, false, new Export(9000, "rows", 20_000))),
+            new LoadRecord.LoadChanged(
+                    1001,
+                    9960,
+                    new LoadChange.Moved(new AppPhase.Ended(
+                            BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, ""), 9970))));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -230,6 +239,10 @@ class JournalEntryTest {
         Set<String> ofTheFifth = Set.of("SaveStarted", "SaveEnded");
         Set<String> ofTheSixth = Set.of("SavePaused", "ScheduleSet", "SavesGivenUp", "SavesDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
+            if (record.toString().contains("Export[")) {
+                assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(8);
+                continue;
+            }
             String name = record.getClass().getSimpleName();
             boolean isOfTheSixth = ofTheSixth.contains(name)
                     || record.toString().contains("isScheduled=true")

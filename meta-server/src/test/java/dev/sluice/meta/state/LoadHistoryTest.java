@@ -5,6 +5,7 @@ import static dev.sluice.wire.bulkload.BulkLoadStatus.BLS_FAILED;
 import static dev.sluice.wire.bulkload.BulkLoadStatus.BLS_SUCCEED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The history and the data age that follow from the journal. Times are in seconds. */
@@ -32,6 +34,7 @@ final class LoadHistoryTest {
             new ClusterRecord.FormatRaised(LoadOrigin.SINCE),
             new AppRecord.AppCreated(APP, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, CREATED)));
     private long lastId;
+    private @Nullable Export export;
     private String text = "text";
 
     @Test
@@ -106,6 +109,36 @@ final class LoadHistoryTest {
     }
 
     @Test
+    void theServedExportsOutliveTheListOfLoadsAndAreInImages() throws IOException {
+        long old = load(LoadMode.REPLACE, 100, 90);
+        assertThat(served()).as("from before format 8").isEqualTo(new GenerationExports(Export.at(90_000), 0));
+        replay(new ClusterRecord.FormatRaised(Export.SINCE));
+        export = new Export(150_000, "rows", 0);
+        GenerationExports replaced = new GenerationExports(export, 170_000);
+        long newer = load(LoadMode.REPLACE, 200, 150);
+        export = Export.at(170_000);
+        load(LoadMode.MERGE, 200, 170);
+        export = null;
+        rollBack(old);
+        assertThat(served().newestMs(300_000)).isEqualTo(90_000);
+        rollBack(newer);
+        for (int i = 0; i < LoadHistory.LOADS_MAX; i++) {
+            load(LoadMode.MERGE, 300, 300);
+        }
+
+        assertThat(served()).isEqualTo(replaced);
+        assertThat(served().newestMs(300_000)).isEqualTo(170_000);
+        assertThat(served().newestMs(1_000)).as("times in the future").isZero();
+        StateLines image = new StateLines();
+        StateLines.write(state, image::add);
+        assertThat(image.finish()).isEqualTo(state);
+    }
+
+    private GenerationExports served() {
+        return state.loadHistoryOf(APP).servedExports();
+    }
+
+    @Test
     void theTimesOfGenerationsAreBounded() {
         for (int i = 1; i <= 150; i++) {
             load(LoadMode.REPLACE, i, i);
@@ -163,7 +196,7 @@ final class LoadHistoryTest {
 
     private long start(LoadMode mode, long generation, long at, long dataAt) {
         replay(LoadStarted.of(
-                state, plan(mode, generation, at), new LoadOrigin(text, at * 1000, dataAt * 1000, false)));
+                state, plan(mode, generation, at), new LoadOrigin(text, at * 1000, dataAt * 1000, false, export)));
         return lastId;
     }
 

@@ -39,6 +39,7 @@ final class ExpiryParser {
             "([0-9]{4}-[0-9]{2}-[0-9]{2})(?:[Tt ]([0-9:.]+) ?(?:([Zz]|UTC)|([-+][0-9]{2}):?([0-9]{2})?)?)?");
 
     private final AtomicLong largestTtl = new AtomicLong();
+    private final AtomicLong shortestTtl = new AtomicLong(Long.MAX_VALUE);
     private final AtomicLong earliestExpiry = new AtomicLong(Long.MAX_VALUE);
     /** 0 before the first row, and the maximum once a row has no fixed expiry time. */
     private final AtomicLong latestExpiry = new AtomicLong();
@@ -53,7 +54,20 @@ final class ExpiryParser {
         if (seconds >= TIMESTAMP_LIKE_TTL_MIN && seconds > largestTtl.get()) {
             largestTtl.accumulateAndGet(seconds, Math::max);
         }
+        return onTtl(seconds);
+    }
+
+    private long onTtl(long seconds) {
+        if (seconds > 0 && seconds < shortestTtl.get()) {
+            shortestTtl.accumulateAndGet(seconds, Math::min);
+        }
         return seconds;
+    }
+
+    /** Returns 0 if no row has a TTL. */
+    long shortestTtlSeconds() {
+        long seconds = shortestTtl.get();
+        return seconds > Row.TTL_SECONDS_MAX ? 0 : seconds;
     }
 
     /**
@@ -73,7 +87,7 @@ final class ExpiryParser {
     long ttlSeconds(byte[] text, int from, int to) throws BadRowException {
         long seconds = PlainTimes.number(text, from, to);
         return seconds >= 0 && seconds < TIMESTAMP_LIKE_TTL_MIN
-                ? seconds
+                ? onTtl(seconds)
                 : ttlSeconds(0, new String(text, from, to - from, UTF_8));
     }
 
@@ -154,6 +168,7 @@ final class ExpiryParser {
     /** Adds what another parser has seen in later rows. */
     void addAll(ExpiryParser other) {
         largestTtl.accumulateAndGet(other.largestTtl.get(), Math::max);
+        shortestTtl.accumulateAndGet(other.shortestTtl.get(), Math::min);
         earliestExpiry.accumulateAndGet(other.earliestExpiry.get(), Math::min);
         latestExpiry.accumulateAndGet(other.latestExpiry.get(), Math::max);
         if (other.otherUnit != null) {

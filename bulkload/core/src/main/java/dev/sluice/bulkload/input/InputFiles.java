@@ -221,6 +221,10 @@ final class InputFiles implements BlockSource {
         return findings.warnings(expiry, nowWallMs);
     }
 
+    long shortestTtlSeconds() {
+        return expiry.shortestTtlSeconds();
+    }
+
     boolean hasOnlyExpiredRows(long nowWallMs) {
         return expiry.hasOnlyExpiredRows(nowWallMs);
     }

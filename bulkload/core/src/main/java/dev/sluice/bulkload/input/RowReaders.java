@@ -176,6 +176,11 @@ public final class RowReaders {
                 : new DelimitedRows(in, format, isSure, context);
     }
 
+    /** The shortest relative TTL among the rows read from a source of {@link #openAll}; 0 if none has one. */
+    public static long shortestTtlSeconds(RowSource rows) {
+        return ((InputFiles) rows).shortestTtlSeconds();
+    }
+
     /** True if rows were read from a source that this class opened, and all of them have expired. */
     public static boolean hasOnlyExpiredRows(RowSource rows, long nowWallMs) {
         return rows instanceof InputFiles files && files.hasOnlyExpiredRows(nowWallMs);

@@ -1,0 +1,46 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.bulkload.load.Export;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.GenerationExports;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
+import java.time.Instant;
+
+/** Compares the export of a replace with the data that its app serves. */
+final class ExportComparison {
+    private ExportComparison() {}
+
+    static ExportVerdict judge(MetaState state, App app, Export export, boolean ifNewer, long nowMs) {
+        GenerationExports served = state.loadHistoryOf(app.id()).servedExports();
+        Export base = served.base();
+        Instant asOf = Instant.ofEpochMilli(export.asOfMs());
+        if (ifNewer && base != null && base.asOfMs() == export.asOfMs() && !hasExpired(base, nowMs)) {
+            if (!base.content().isEmpty() && base.content().equals(export.content())) {
+                return new ExportVerdict(
+                        ExportOrder.SERVED,
+                        "app '" + app.name() + "' already serves this export (as of " + asOf
+                                + "), so nothing is loaded");
+            }
+            return new ExportVerdict(
+                    ExportOrder.SAME_TIME,
+                    "app '" + app.name() + "' serves an export with the same as-of time " + asOf + ", but with "
+                            + (base.content().isEmpty() ? "unknown" : "different")
+                            + " content: to load a corrected export, roll back first or omit --if-newer");
+        }
+        long newestMs = served.newestMs(nowMs);
+        if (export.asOfMs() >= newestMs) {
+            return new ExportVerdict(ExportOrder.NEWER, "");
+        }
+        return new ExportVerdict(
+                ExportOrder.OLDER,
+                "the export (as of " + asOf + ") is older than the data that app '" + app.name() + "' serves (as of "
+                        + Instant.ofEpochMilli(newestMs) + "): "
+                        + (ifNewer ? "to load it anyway, omit --if-newer" : "--if-newer refuses such a load"));
+    }
+
+    private static boolean hasExpired(Export export, long nowMs) {
+        return export.expiresAtMs() != 0 && export.expiresAtMs() <= nowMs;
+    }
+}
