@@ -186,7 +186,7 @@ final class LoadJob implements AutoCloseable {
         LoadInput.Prepared set = input.prepare(writer, writer.target().getAppId(), partitions);
         cluster.restartTimeout();
         if (input.hasOnlyExpiredRows() && settings.isGuarded(cluster.target())) {
-            // The meta server's guard counts the rows of the set, whether or not they have expired.
+            // The meta server's guard accepts such a set if the app has no live rows either.
             throw new LoadFailure(
                     LoadFailure.Kind.TOO_SMALL,
                     "the size guard rejected the input: all its rows have expired, so the load would empty app '"

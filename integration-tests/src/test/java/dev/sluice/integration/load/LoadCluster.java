@@ -52,6 +52,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -218,18 +219,34 @@ final class LoadCluster implements AutoCloseable {
         }
     }
 
+    /** Builds a set with one row for each expiry: Unix seconds, or 0 for none. */
+    void buildExpiringSet(String app, int partitions, List<Long> expiries) throws Exception {
+        BuildOptions options =
+                BuildOptions.of(new BulkLoadInfo(0, app, partitions), directory.resolve("tmp"), 1_700_000_000_000L);
+        Files.createDirectories(directory.resolve("tmp"));
+        try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")))) {
+            FileSetLocation location =
+                    new FileSetLocation(directory.resolve("sets").toString(), "c", app);
+            new FileSetBuilder(stores.require("local"), location, options)
+                    .build(new Numbers(expiries.size(), "", expiries::get), new StopSignal(), progress -> {});
+        }
+    }
+
     /** Builds a set with keys from {@link #key} in the given store. */
     static void buildSet(BlockStore store, FileSetLocation location, BuildOptions options, int rows, String prefix)
             throws Exception {
-        new FileSetBuilder(store, location, options).build(new Numbers(rows, prefix), new StopSignal(), progress -> {});
+        new FileSetBuilder(store, location, options)
+                .build(new Numbers(rows, prefix, row -> 0), new StopSignal(), progress -> {});
     }
 
     private static final class Numbers implements RowSource {
         private final int rows;
         private final String prefix;
+        private final IntToLongFunction expiries;
         private int next;
 
-        Numbers(int rows, String prefix) {
+        Numbers(int rows, String prefix, IntToLongFunction expiries) {
+            this.expiries = expiries;
             this.rows = rows;
             this.prefix = prefix;
         }
@@ -240,7 +257,8 @@ final class LoadCluster implements AutoCloseable {
                 return null;
             }
             int row = next++;
-            return new Row(key(row).getBytes(UTF_8), new byte[0], (prefix + row).getBytes(UTF_8), 0);
+            return Row.expiringAt(
+                    key(row).getBytes(UTF_8), new byte[0], (prefix + row).getBytes(UTF_8), expiries.applyAsLong(row));
         }
 
         @Override

@@ -221,6 +221,8 @@ class LoadCommandTest {
         load(expired, "--mode=replace", "--dry-run").exits(3);
         load(withDelete, "--mode=replace", "--dry-run", "--delete=gone").exits(3);
         load(mixed, "--mode=replace", "--dry-run").exits(0);
+        assertThat(load(mixed, "--mode=replace", "--min-size=51").exits(3).err())
+                .contains("has 1 row (and 3 expired), fewer than 51% of the 2 rows");
         client.admin().setAppEnvs(app, Map.of("bulk_load.min_size_percent", "0"));
         load(expired, "--mode=replace", "--dry-run").exits(0);
         load(expired, "--mode=replace", "--dry-run", "--min-size=1").exits(3);

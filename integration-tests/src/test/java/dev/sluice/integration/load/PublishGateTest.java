@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,6 +27,8 @@ import picocli.CommandLine;
 /** The size guard and holds, through the shell: a load that is rejected or held changes nothing that clients read. */
 final class PublishGateTest {
     private static final String MIN_SIZE = "bulk_load.min_size_percent";
+    private static final long LONG_AGO = 1_500_000_000;
+    private static final long FAR_AHEAD = 3_000_000_000L;
 
     @TempDir
     private static Path directory;
@@ -86,6 +90,29 @@ final class PublishGateTest {
         assertThat(first("written")).isEqualTo("client");
         load(0, "written", 10, "-m replace");
         cluster.awaitEnd("written", BulkLoadStatus.BLS_SUCCEED);
+    }
+
+    @Test
+    void theGuardCountsOnlyRowsThatHaveNotExpired() throws Exception {
+        cluster.create("stale", 2);
+        load(0, "stale", 1_000, "-m replace -w");
+
+        cluster.buildExpiringSet("stale", 2, expiring(999, LONG_AGO, 1, FAR_AHEAD));
+        assertThat(start(1, "stale", "-m replace --min-size 50 -w"))
+                .contains("has 1 row (and 999 expired), fewer than 50% of the 1000 rows");
+        start(1, "stale", "-m replace --min-size 50 --dry-run");
+        assertThat(first("stale")).isEqualTo("1000-0");
+
+        cluster.buildExpiringSet("stale", 2, expiring(400, LONG_AGO, 600, FAR_AHEAD));
+        start(0, "stale", "-m replace --min-size 60 -w");
+        assertThat(load(1, "stale", 299, "-m replace --min-size 50")).contains("of the 600 rows");
+        load(0, "stale", 300, "-m replace --min-size 50 -w");
+    }
+
+    private static List<Long> expiring(int first, long firstAt, int others, long othersAt) {
+        return IntStream.range(0, first + others)
+                .mapToObj(row -> row < first ? firstAt : othersAt)
+                .toList();
     }
 
     @Test
@@ -180,6 +207,10 @@ final class PublishGateTest {
     /** Loads a set whose values begin with its row count. */
     private String load(int exitCode, String app, int rows, String options) throws Exception {
         cluster.buildSet(app, admin.app(app).getPartitionCount(), rows, rows + "-");
+        return start(exitCode, app, options);
+    }
+
+    private static String start(int exitCode, String app, String options) {
         return shell(
                 exitCode,
                 "start_bulk_load -a " + app + " -c c -p " + OneboxLayout.PROVIDER + " -r " + directory.resolve("sets")

@@ -9,6 +9,7 @@ import dev.sluice.meta.state.LoadRecord.LoadChanged;
 import dev.sluice.meta.state.MetaState;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,7 @@ final class HoldDriver {
     private final ReplicaServerAccess nodes;
     private final LoadFaults faults;
     private final BooleanSupplier isLeading;
+    private final Predicate<AppLoad> allowsPublish;
     private boolean isDeciding;
     private boolean isTickScheduled;
 
@@ -30,12 +32,14 @@ final class HoldDriver {
             EventLoop loop,
             ReplicaServerAccess nodes,
             LoadFaults faults,
-            BooleanSupplier isLeading) {
+            BooleanSupplier isLeading,
+            Predicate<AppLoad> allowsPublish) {
         this.leader = leader;
         this.loop = loop;
         this.nodes = nodes;
         this.faults = faults;
         this.isLeading = isLeading;
+        this.allowsPublish = allowsPublish;
     }
 
     /** Called when the state has changed. Calls itself periodically while any load has a hold. */
@@ -92,7 +96,7 @@ final class HoldDriver {
                         .find(load.plan().appId())
                         .filter(known -> Holds.isDue(committed, known))
                         .isPresent();
-        return isDue
+        return isDue && state.loads().approvedWith(load).stream().allMatch(allowsPublish)
                 ? HoldRules.publish(state, load, state.loads().nextTick(Math.max(wallMs, nodes.newestEpoch() + 1)))
                 : HoldRules.expire(state, load, leader.clock().agreedMs());
     }

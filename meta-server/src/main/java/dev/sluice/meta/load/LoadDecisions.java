@@ -2,6 +2,7 @@ package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.LoadReports;
 import dev.sluice.common.ErrorCode;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,7 @@ final class LoadDecisions {
     private final LoadFaults faults;
     private final int minReplicaCount;
     private final Function<AppLoad, LoadReports> reportsOf;
+    private final Predicate<AppLoad> allowsPublish;
     private final Consumer<AppLoad> onNotRecorded;
     private final Set<Integer> asking = new HashSet<>();
     private final Set<Integer> again = new HashSet<>();
@@ -58,6 +61,7 @@ final class LoadDecisions {
             LoadFaults faults,
             int minReplicaCount,
             Function<AppLoad, LoadReports> reportsOf,
+            Predicate<AppLoad> allowsPublish,
             Consumer<AppLoad> onNotRecorded) {
         this.leader = leader;
         this.loop = loop;
@@ -65,6 +69,7 @@ final class LoadDecisions {
         this.faults = faults;
         this.minReplicaCount = minReplicaCount;
         this.reportsOf = reportsOf;
+        this.allowsPublish = allowsPublish;
         this.onNotRecorded = onNotRecorded;
     }
 
@@ -122,7 +127,10 @@ final class LoadDecisions {
             return adjusted;
         }
         LoadReports known = reportsOf.apply(load);
-        List<LoadChange> changes = load.decideAutomaticChanges(known, nodes::isLive, tick);
+        boolean isDue = load.phase() instanceof AppPhase.Downloaded && !load.isHolding();
+        List<LoadChange> changes = isDue && !allowsPublish.test(load)
+                ? load.decide(known, nodes::isLive)
+                : load.decideAutomaticChanges(known, nodes::isLive, tick);
         if (!known.finishBatch()) {
             again.add(load.plan().appId());
         }

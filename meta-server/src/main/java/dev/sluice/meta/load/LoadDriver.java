@@ -50,6 +50,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private final ManifestReader manifests;
     private final ManifestPinning pinning;
     private final LoadDecisions decisions;
+    private final SizeRecheck sizeRecheck;
     private final HistoryReach historyReach = new HistoryReach();
     private final PublishTurnsDriver turns;
     private final HoldDriver holds;
@@ -74,11 +75,19 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         this.faults = faults;
         this.manifests = new ManifestReader(stores, STORE_LIMIT_MS, options.tinyFilesMax(), loop, storeThreads);
         this.decisions = new LoadDecisions(
-                leader, loop, nodes, faults, options.minReplicaCount(), this::reportsOf, this::reconsider);
+                leader,
+                loop,
+                nodes,
+                faults,
+                options.minReplicaCount(),
+                this::reportsOf,
+                this::allowsPublish,
+                this::reconsider);
+        this.sizeRecheck = new SizeRecheck(leader, loop, nodes, decisions, this::reconsiderPublish);
         this.pinning = new ManifestPinning(leader, loop, nodes, manifests, decisions);
         this.turns = new PublishTurnsDriver(
                 leader, loop, nodes, options.nodeIngestingMax(), this::reportsOf, decisions::isLeading);
-        this.holds = new HoldDriver(leader, loop, nodes, faults, decisions::isLeading);
+        this.holds = new HoldDriver(leader, loop, nodes, faults, decisions::isLeading, this::allowsPublish);
         faults.onRelease(() -> loop.execute(() -> {
             if (decisions.isLeading()) {
                 reconsiderAll();
@@ -210,6 +219,15 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private void reconsiderAll() {
         holds.consider();
         leader.state().loads().byApp().values().forEach(this::reconsider);
+    }
+
+    private boolean allowsPublish(AppLoad load) {
+        return sizeRecheck.allowsPublish(load);
+    }
+
+    private void reconsiderPublish(AppLoad load) {
+        holds.consider();
+        decisions.scheduleEvaluation(load.plan().appId());
     }
 
     private void reconsider(AppLoad load) {

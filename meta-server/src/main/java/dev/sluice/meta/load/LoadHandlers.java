@@ -213,7 +213,8 @@ public final class LoadHandlers {
                     .read(
                             load,
                             state.format(),
-                            pins -> loop.execute(() -> finishForecast(state, load, pins, verdict, answer)),
+                            SizeGuard.now(leader),
+                            set -> loop.execute(() -> finishForecast(state, load, set, verdict, answer)),
                             error -> answer.complete(started(error.code(), error.message())));
         });
         return answer;
@@ -222,10 +223,11 @@ public final class LoadHandlers {
     private void finishForecast(
             MetaState state,
             AppLoad load,
-            List<ManifestPin> pins,
+            PinnedSet set,
             ExportVerdict verdict,
             CompletableFuture<StartBulkLoadResponse> answer) {
-        var unused = SizeGuard.check(state, load.plan(), pins, driver.nodes())
+        List<ManifestPin> pins = set.pins();
+        var unused = SizeGuard.check(state, load.plan(), set.size(), SizeGuard.now(leader), driver.nodes())
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
                         Throwable cause = failure.getCause() == null ? failure : failure.getCause();

@@ -3,11 +3,12 @@ package dev.sluice.meta.load;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.LoadChange;
-import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.MetaLeader;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +59,8 @@ final class ManifestPinning {
         manifests.read(
                 load,
                 leader.state().format(),
-                pins -> loop.execute(() -> guardSize(load.plan(), pins, 1)),
+                SizeGuard.now(leader),
+                set -> loop.execute(() -> guardSize(load.plan(), set, 1)),
                 error -> loop.execute(() -> fail(appId, loadId, error)));
     }
 
@@ -69,9 +71,9 @@ final class ManifestPinning {
     }
 
     /** Repeats the check until every primary that it needs has answered, as the download would have to wait for them too. */
-    private void guardSize(LoadPlan plan, List<ManifestPin> pins, int attempt) {
+    private void guardSize(LoadPlan plan, PinnedSet set, int attempt) {
         if (plan.conditionsOrNone().minSizePercent() == 0) {
-            pin(plan.appId(), plan.loadId(), pins, 0);
+            pin(plan.appId(), plan.loadId(), set, 0);
             return;
         }
         boolean isWanted = leader.state()
@@ -83,44 +85,50 @@ final class ManifestPinning {
             reading.remove(plan.loadId());
             return;
         }
-        var unused = SizeGuard.check(leader.state(), plan, pins, nodes)
+        var unused = SizeGuard.check(leader.state(), plan, set.size(), SizeGuard.now(leader), nodes)
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
                         LOG.info("app {}: load {} waits: {}", plan.appId(), plan.loadId(), failure.getMessage());
-                        loop.schedule(GUARD_BACKOFF.delayMs(attempt), () -> guardSize(plan, pins, attempt + 1));
+                        loop.schedule(GUARD_BACKOFF.delayMs(attempt), () -> guardSize(plan, set, attempt + 1));
                     } else if (rejection.isPresent()) {
                         fail(plan.appId(), plan.loadId(), rejection.get());
                     } else {
-                        pin(plan.appId(), plan.loadId(), pins, 0);
+                        pin(plan.appId(), plan.loadId(), set, 0);
                     }
                 }));
     }
 
-    private void pin(int appId, long loadId, List<ManifestPin> pins, int from) {
+    private void pin(int appId, long loadId, PinnedSet set, int from) {
         if (!decisions.isLeading()) {
             return;
         }
-        int next = AppLoad.nextToPin(from, pins.size());
+        int next = AppLoad.nextToPin(from, set.pins().size());
         var unused = decisions
-                .change(appId, load -> pinOrRefuse(load, loadId, pins, from))
+                .change(appId, load -> pinOrRefuse(load, loadId, set, from))
                 .whenComplete((changed, failure) -> {
-                    if (next < pins.size() && Boolean.TRUE.equals(changed)) {
-                        pin(appId, loadId, pins, next);
+                    if (next < set.pins().size() && Boolean.TRUE.equals(changed)) {
+                        pin(appId, loadId, set, next);
                     } else {
                         reading.remove(loadId);
                     }
                 });
     }
 
-    private List<LoadChange> pinOrRefuse(AppLoad load, long loadId, List<ManifestPin> pins, int from) {
+    private List<LoadChange> pinOrRefuse(AppLoad load, long loadId, PinnedSet set, int from) {
         if (!load.needsManifests()) {
             // Not deferred to the reply: the load may have resumed by then and would wait for this read.
             reading.remove(loadId);
         }
-        Optional<LoadError> shortage = from == 0 ? SpaceCheck.findShortage(load, pins, nodes) : Optional.empty();
+        Optional<LoadError> shortage = from == 0 ? SpaceCheck.findShortage(load, set.pins(), nodes) : Optional.empty();
         shortage.ifPresent(error -> LOG.warn("app {}: load {}: {}", load.plan().appId(), loadId, error));
-        return shortage.map(error -> load.decideFailed(loadId, error))
-                .orElseGet(() ->
-                        load.decideManifests(loadId, pins, from, leader.state().format()));
+        if (shortage.isPresent()) {
+            return load.decideFailed(loadId, shortage.get());
+        }
+        int format = leader.state().format();
+        List<LoadChange> changes = new ArrayList<>(load.decideManifests(loadId, set.pins(), from, format));
+        if (from == 0 && !changes.isEmpty() && format >= LiveRowCount.SINCE) {
+            set.live().ifPresent(live -> changes.add(0, new LoadChange.LiveRowsCounted(live)));
+        }
+        return changes;
     }
 }

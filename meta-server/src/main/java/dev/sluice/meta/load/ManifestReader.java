@@ -82,16 +82,18 @@ final class ManifestReader implements AutoCloseable {
     }
 
     /**
-     * Reads all manifests and reports either the pins, by partition index, or the first error. Callbacks run on any thread.
+     * Reads all manifests and reports either the set or the first error. Callbacks run on any thread.
      *
      * @param format the format version that the cluster writes
+     * @param now the time from which live rows are counted, in seconds since 2016
      */
-    void read(AppLoad load, int format, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
+    void read(AppLoad load, int format, long now, Consumer<PinnedSet> onRead, Consumer<LoadError> onFailed) {
         // Opening the store may block too.
-        threads(load).execute(() -> readInfo(load, format, onRead, onFailed));
+        threads(load).execute(() -> readInfo(load, format, now, onRead, onFailed));
     }
 
-    private void readInfo(AppLoad load, int format, Consumer<List<ManifestPin>> onRead, Consumer<LoadError> onFailed) {
+    private void readInfo(
+            AppLoad load, int format, long now, Consumer<PinnedSet> onRead, Consumer<LoadError> onFailed) {
         FileSetSource source;
         try {
             source = new FileSetSource(
@@ -106,7 +108,7 @@ final class ManifestReader implements AutoCloseable {
         CompletableFuture<BulkLoadInfo> described = new CompletableFuture<>();
         var unused = described.whenComplete((info, failure) -> {
             if (failure == null) {
-                readManifests(load, format, source, info, onRead, onFailed);
+                readManifests(load, format, now, source, info, onRead, onFailed);
             } else if (!stop.isStopped()) {
                 onFailed.accept(error(failure));
             }
@@ -121,9 +123,10 @@ final class ManifestReader implements AutoCloseable {
     private void readManifests(
             AppLoad load,
             int format,
+            long now,
             FileSetSource source,
             BulkLoadInfo info,
-            Consumer<List<ManifestPin>> onRead,
+            Consumer<PinnedSet> onRead,
             Consumer<LoadError> onFailed) {
         String store = load.plan().source().provider();
         boolean isOldFormat = format < Tombstone.SINCE_FORMAT;
@@ -134,11 +137,11 @@ final class ManifestReader implements AutoCloseable {
             }
         };
         CompletableFuture<Void> all = new CompletableFuture<>();
-        List<CompletableFuture<ManifestPin>> reads = new ArrayList<>();
+        List<CompletableFuture<PinnedSet.Part>> reads = new ArrayList<>();
         for (int index = 0; index < load.partitions().size(); index++) {
             int partition = index;
             String gpid = load.plan().appId() + "." + index;
-            CompletableFuture<ManifestPin> read = new CompletableFuture<>();
+            CompletableFuture<PinnedSet.Part> read = new CompletableFuture<>();
             reads.add(read.whenComplete((pin, failure) -> {
                 if (failure != null) {
                     all.completeExceptionally(failure);
@@ -149,7 +152,7 @@ final class ManifestReader implements AutoCloseable {
                 if (!all.isDone()) {
                     complete(
                             withinLimit(read, gpid, store, limitMs(source)),
-                            () -> pin(gpid, source, info, partition, formatCheck));
+                            () -> pin(gpid, source, info, partition, formatCheck, now));
                 }
             });
         }
@@ -157,9 +160,9 @@ final class ManifestReader implements AutoCloseable {
                 CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new)).thenRun(() -> all.complete(null));
         var unusedToo = all.whenComplete((nothing, failure) -> {
             if (failure == null) {
-                List<ManifestPin> pins =
-                        reads.stream().map(CompletableFuture::join).toList();
-                requireOneBuild(source, load, store, pins, onRead, onFailed);
+                PinnedSet set =
+                        PinnedSet.of(reads.stream().map(CompletableFuture::join).toList());
+                requireOneBuild(source, load, store, set, onRead, onFailed);
             } else if (!stop.isStopped()) {
                 onFailed.accept(error(failure));
             }
@@ -174,10 +177,11 @@ final class ManifestReader implements AutoCloseable {
             FileSetSource source,
             AppLoad load,
             String store,
-            List<ManifestPin> pins,
-            Consumer<List<ManifestPin>> onRead,
+            PinnedSet set,
+            Consumer<PinnedSet> onRead,
             Consumer<LoadError> onFailed) {
-        CompletableFuture<List<ManifestPin>> checked = new CompletableFuture<>();
+        List<ManifestPin> pins = set.pins();
+        CompletableFuture<PinnedSet> checked = new CompletableFuture<>();
         String infoPath = source.location().infoPath();
         threads(load)
                 .execute(() -> complete(withinLimit(checked, infoPath, store, limitMs(source)), () -> {
@@ -189,7 +193,7 @@ final class ManifestReader implements AutoCloseable {
                                 index,
                                 pins.get(index).digest());
                     }
-                    return pins;
+                    return set;
                 }));
         var unused = checked.whenComplete((pinned, failure) -> {
             if (failure == null) {
@@ -225,11 +229,15 @@ final class ManifestReader implements AutoCloseable {
         return result;
     }
 
-    private ManifestPin pin(
-            String gpid, FileSetSource source, BulkLoadInfo info, int index, ManifestCheck formatCheck) {
+    private PinnedSet.Part pin(
+            String gpid, FileSetSource source, BulkLoadInfo info, int index, ManifestCheck formatCheck, long now) {
+        // Sampling must not use up the timeout, which would fail the load.
+        long overdueAtMs = timer.nowMs() + limitMs / 2;
+        LiveRowCounter counter = new LiveRowCounter(now, info.partitionCount(), () -> timer.nowMs() > overdueAtMs);
         return retried(source.store(), gpid, () -> {
             try {
-                return source.useManifest(info, index, manifest -> pin(source.partition(index), manifest, formatCheck));
+                return source.useManifest(
+                        info, index, manifest -> pin(source.partition(index), manifest, formatCheck, counter));
             } catch (CompletionException e) {
                 if (e.getCause() instanceof SourceException fault) {
                     throw fault;
@@ -239,14 +247,19 @@ final class ManifestReader implements AutoCloseable {
         });
     }
 
-    private ManifestPin pin(PartitionSource partition, Manifest manifest, ManifestCheck formatCheck) {
+    private PinnedSet.Part pin(
+            PartitionSource partition, Manifest manifest, ManifestCheck formatCheck, LiveRowCounter counter) {
         try {
             formatCheck.require(partition, manifest);
             requireFewTinyFiles(partition, manifest);
             partition.checkSizes(manifest);
+            return new PinnedSet.Part(pinOf(manifest), counter.count(partition, manifest));
         } catch (SourceException e) {
             throw new CompletionException(e);
         }
+    }
+
+    private static ManifestPin pinOf(Manifest manifest) {
         return new ManifestPin(
                 manifest.digest(),
                 manifest.files().size(),

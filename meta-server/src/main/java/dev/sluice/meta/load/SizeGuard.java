@@ -2,60 +2,93 @@ package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
-import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.bulkload.load.app.SetSize;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.MetaState;
 import java.math.BigInteger;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Rejects a file set that is too small to replace the rows of its app. */
+/** Rejects a file set that has too few live rows to replace those of its app. */
 final class SizeGuard {
-    private SizeGuard() {}
+    private static final String MEASURED = "that the app's primaries estimate";
+
+    private final SetSize set;
+    private final long expiredRows;
+    private final int percent;
+
+    private SizeGuard(SetSize whole, long now, int percent) {
+        this.set = whole.liveAt(now);
+        this.expiredRows = Objects.requireNonNullElse(whole.rows(), 0L) - Objects.requireNonNullElse(set.rows(), 0L);
+        this.percent = percent;
+    }
+
+    /** The time by which rows have expired, in seconds since 2016. */
+    static long now(MetaLeader leader) {
+        return Integer.toUnsignedLong(StoredValue.expiryNow(leader.clock().medianMs()));
+    }
 
     /**
      * Completes with the rejection, if any. Fails if the primaries have to be asked and one does not answer. Must be called on the leader's
      * event loop, and may complete on any thread.
      */
     static CompletableFuture<Optional<LoadError>> check(
-            MetaState state, LoadPlan plan, List<ManifestPin> pins, ReplicaServerAccess nodes) {
+            MetaState state, LoadPlan plan, SetSize set, long now, ReplicaServerAccess nodes) {
         int percent = plan.conditionsOrNone().minSizePercent();
         if (percent == 0) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        SetSize set = SetSize.of(pins);
-        // An empty set says nothing about the rows that were written after it.
-        Optional<SetSize> loaded = state.loads()
+        SizeGuard guard = new SizeGuard(set, now, percent);
+        // A set without live rows says nothing about the rows that were written after it.
+        SetSize loaded = state.loads()
                 .sizesOf(plan.appId())
                 .baseline()
-                .filter(size -> size.bytes() > 0 && !Objects.equals(size.rows(), 0L));
-        if (loaded.isPresent()) {
-            return CompletableFuture.completedFuture(
-                    compare(set, loaded.get(), percent, "that were loaded into the app"));
+                .filter(size -> !isEmpty(size.liveAt(now)))
+                .orElse(null);
+        if (loaded == null) {
+            return AppMeasurement.start(state.partitionsOf(plan.appId()), nodes)
+                    .thenApply(measured -> guard.compare(measured, MEASURED));
         }
+        Optional<LoadError> rejection = guard.compare(loaded.liveAt(now), "that were loaded into the app");
+        if (rejection.isEmpty() || loaded.live() != null) {
+            return CompletableFuture.completedFuture(rejection);
+        }
+        // It is unknown when the loaded rows expire, but the primaries can tell that they are gone.
         return AppMeasurement.start(state.partitionsOf(plan.appId()), nodes)
-                .thenApply(measured -> compare(set, measured, percent, "that the app's primaries estimate"));
+                .thenApply(measured -> guard.acceptsByRows(measured) ? Optional.empty() : rejection);
     }
 
-    private static Optional<LoadError> compare(SetSize set, SetSize current, int percent, String origin) {
+    private static boolean isEmpty(SetSize size) {
+        return size.bytes() == 0 || Objects.equals(size.rows(), 0L);
+    }
+
+    /** The bytes that primaries estimate are too rough to overrule the bytes of a loaded set. */
+    private boolean acceptsByRows(SetSize measured) {
+        return isEmpty(measured)
+                || (set.rows() != null && compare(measured, MEASURED).isEmpty());
+    }
+
+    private Optional<LoadError> compare(SetSize current, String origin) {
         return set.rows() != null && current.rows() != null
-                ? compare(set.rows(), current.rows(), "row", percent, origin)
-                : compare(set.bytes(), current.bytes(), "byte", percent, origin);
+                ? compare(set.rows(), current.rows(), "row", origin)
+                : compare(set.bytes(), current.bytes(), "byte", origin);
     }
 
-    private static Optional<LoadError> compare(long found, long current, String unit, int percent, String origin) {
+    private Optional<LoadError> compare(long found, long current, String unit, String origin) {
         if (times(found, 100).compareTo(times(current, percent)) >= 0) {
             return Optional.empty();
         }
+        String expired =
+                expiredRows == 0 ? "" : " (and " + expiredRows + (unit.equals("row") ? " expired)" : " expired rows)");
         return Optional.of(
                 new LoadError(
                         ErrorCode.ERR_INVALID_DATA,
                         "the size guard rejected the file set: it has " + found + " " + unit + (found == 1 ? "" : "s")
-                                + ", fewer than " + percent
-                                + "% of the " + current + " " + unit + "s " + origin
+                                + expired
+                                + ", fewer than " + percent + "% of the " + current + " " + unit + "s " + origin
                                 + ". Check the job that produced the set; to load it anyway, use --force or a lower --min-size"));
     }
 

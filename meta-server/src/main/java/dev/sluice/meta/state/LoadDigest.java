@@ -5,6 +5,7 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.Hold;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.PartitionLoad;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,10 @@ final class LoadDigest {
             AppPhase phase,
 
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            Hold hold) {}
+            Hold hold,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            LiveRowCount liveRows) {}
 
     /** The change in the digest. Objects shared by both loads are not hashed. */
     @SuppressWarnings("ReferenceEquality") // an equal but distinct object only costs extra hashing
@@ -34,8 +38,8 @@ final class LoadDigest {
         if (load == null) {
             return 0;
         }
-        Head head = new Head(load.plan(), load.phase(), load.hold());
-        long sum = other != null && head.equals(new Head(other.plan(), other.phase(), other.hold()))
+        Head head = new Head(load.plan(), load.phase(), load.hold(), load.liveRows());
+        long sum = other != null && head.equals(new Head(other.plan(), other.phase(), other.hold(), other.liveRows()))
                 ? 0
                 : EntityHash.of("load", head);
         List<PartitionLoad> known = other == null ? List.of() : other.partitions();

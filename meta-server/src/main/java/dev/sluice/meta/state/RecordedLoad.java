@@ -57,7 +57,14 @@ public record RecordedLoad(
             return this;
         }
         return new RecordedLoad(
-                loadId, origin, source, mode, rollbackTo, load.setSize().orElse(null), decided, endedAtMs);
+                loadId,
+                origin,
+                source,
+                mode,
+                rollbackTo,
+                load.setSize().map(found -> found.withLive(null)).orElse(null),
+                decided,
+                endedAtMs);
     }
 
     RecordedLoad ended(long atMs) {

@@ -75,7 +75,7 @@ public final class StateLines {
             write(new NodePart(node), sink);
         }
         for (AppLoad each : state.loads().byApp().values()) {
-            write(new LoadPart(each.plan(), each.phase(), each.hold()), sink);
+            write(new LoadPart(each.plan(), each.phase(), each.hold(), each.liveRows()), sink);
             for (PartitionLoad partition : each.partitions()) {
                 write(new LoadPartitionPart(partition), sink);
             }
@@ -154,7 +154,9 @@ public final class StateLines {
 
     private void endLoad() {
         if (load != null) {
-            loads.put(load.plan().appId(), new AppLoad(load.plan(), load.phase(), loadPartitions, load.hold()));
+            loads.put(
+                    load.plan().appId(),
+                    new AppLoad(load.plan(), load.phase(), loadPartitions, load.hold(), load.liveRows()));
         }
         loadPartitions.clear();
     }

@@ -7,6 +7,7 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.bulkload.load.app.Hold;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.PartitionLoad;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,11 @@ sealed interface StatePart {
             AppPhase phase,
 
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            Hold hold) implements StatePart {}
+            Hold hold,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            LiveRowCount liveRows)
+            implements StatePart {}
 
     @JsonTypeName("generation_sizes")
     record GenerationSizesPart(int appId, GenerationSizes sizes) implements StatePart {}

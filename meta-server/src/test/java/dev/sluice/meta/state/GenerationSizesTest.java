@@ -9,6 +9,7 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.GenerationSizes;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.bulkload.load.app.SetSize;
@@ -73,14 +74,31 @@ final class GenerationSizesTest {
         assertThat(state.loads().sizesOf(1).known()).hasSize(101);
     }
 
+    @Test
+    void afterAMergeTheSetWithMoreLiveRowsIsTheBaseline() throws IOException {
+        create(Map.of());
+        replay(new ClusterRecord.FormatRaised(LiveRowCount.SINCE));
+        publish(REPLACE, 10, 0, new LiveRowCount(10, List.of()));
+        publish(LoadMode.MERGE, 100, 0, new LiveRowCount(100, List.of(new LiveRowCount.Drop(500, 0))));
+
+        assertThat(baseline().orElseThrow().liveAt(499)).isEqualTo(size(100));
+        assertThat(baseline().orElseThrow().liveAt(500)).isEqualTo(size(10));
+        StateLines image = new StateLines();
+        StateLines.write(state, image::add);
+        assertThat(image.finish().loads()).isEqualTo(state.loads());
+    }
+
     private void create(Map<String, String> envs) {
         replay(new AppRecord.AppCreated(1, "users", "pegasus", 1, 3, new TreeMap<>(envs), true, false, 1));
     }
 
-    private void publish(LoadMode mode, long rows, long rollbackTo) {
+    private void publish(LoadMode mode, long rows, long rollbackTo, LiveRowCount... live) {
         LoadSource source = new LoadSource("local", "r", "c", "users");
         replay(new LoadRecord.LoadStarted(
                 new LoadPlan(++loadId, 1, source, mode.getValue(), rollbackTo, "full", 2, 0, 0)));
+        for (LiveRowCount count : live) {
+            replay(new LoadRecord.LoadChanged(1, loadId, new LoadChange.LiveRowsCounted(count)));
+        }
         ManifestPin pin = new ManifestPin("d", 1, 100 * rows, true, rows);
         replay(new LoadRecord.LoadChanged(1, loadId, new LoadChange.ManifestsPinned(List.of(pin))));
         replay(new LoadRecord.LoadChanged(1, loadId, new LoadChange.Moved(new AppPhase.Ingesting(loadId))));

@@ -11,6 +11,7 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.PublishConditions;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.Hold;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.common.Ballot;
@@ -196,8 +197,12 @@ class JournalEntryTest {
             new LoadRecord.LoadChanged(
                     1001,
                     9960,
-                    new LoadChange.Moved(new AppPhase.Ended(
-                            BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, ""), 9970))));
+                    new LoadChange.Moved(
+                            new AppPhase.Ended(BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, ""), 9970))),
+            new LoadRecord.LoadChanged(
+                    1001,
+                    9960,
+                    new LoadChange.LiveRowsCounted(new LiveRowCount(5, List.of(new LiveRowCount.Drop(400, 2))))));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -258,21 +263,23 @@ class JournalEntryTest {
             assertThat(new JournalEntry(1, 1, List.of(record)).format())
                     .as(record.toString())
                     .isEqualTo(
-                            record.toString().contains("fullEveryMs=7000")
-                                            || record.toString().contains("LoadOrigin")
-                                            || name.equals("LoadEndTimed")
-                                            || name.equals("PartitionsSuspended")
-                                            || record.toString().contains("isCanceled=true")
-                                            || record.toString().contains("MinReplicaCountSet")
-                                            || record.toString().contains("loadId=9500")
-                                            || record.toString().contains("keepFromMs=9750")
-                                            || record.toString().contains("allowedSets=[")
-                                            || name.equals("NodeRackSet")
-                                            || name.equals("NodeDrainSet")
-                                            || name.equals("SaveCanceled")
-                                            || name.equals("SaveVerified")
-                                    ? 7
-                                    : first);
+                            record.toString().contains("LiveRowsCounted")
+                                    ? 8
+                                    : record.toString().contains("fullEveryMs=7000")
+                                                    || record.toString().contains("LoadOrigin")
+                                                    || name.equals("LoadEndTimed")
+                                                    || name.equals("PartitionsSuspended")
+                                                    || record.toString().contains("isCanceled=true")
+                                                    || record.toString().contains("MinReplicaCountSet")
+                                                    || record.toString().contains("loadId=9500")
+                                                    || record.toString().contains("keepFromMs=9750")
+                                                    || record.toString().contains("allowedSets=[")
+                                                    || name.equals("NodeRackSet")
+                                                    || name.equals("NodeDrainSet")
+                                                    || name.equals("SaveCanceled")
+                                                    || name.equals("SaveVerified")
+                                            ? 7
+                                            : first);
         }
     }
 

@@ -40,6 +40,16 @@ final class BlockEntries {
         valueOffset = entries.skip(valueLength);
     }
 
+    /** Moves to the next entry of an index with delta-encoded values, which have no length. Each entry must be a restart point. */
+    void nextHandle() throws UnsupportedTableLayoutException {
+        require(entries.varint() == 0, "an index entry is not a restart point");
+        long own = entries.varint();
+        key.cut(0).put(entries.array(), entries.skip(own), (int) own);
+        valueOffset = entries.position();
+        entries.varint();
+        entries.varint();
+    }
+
     ByteSink key() {
         return key;
     }

@@ -32,12 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partitions by partition index
  * @param hold null until a load with a hold is staged or approved
+ * @param liveRows null until the manifests are pinned, and see {@link SetSize#live}
  */
 public record AppLoad(
         LoadPlan plan,
         AppPhase phase,
         List<PartitionLoad> partitions,
-        @Nullable Hold hold) {
+        @Nullable Hold hold,
+        @Nullable LiveRowCount liveRows) {
     /** Maximum manifest pins per record, so that the record fits into a journal entry. */
     private static final int PINS_MAX = 10_000;
 
@@ -46,7 +48,7 @@ public record AppLoad(
     }
 
     public AppLoad(LoadPlan plan, AppPhase phase, List<PartitionLoad> partitions) {
-        this(plan, phase, partitions, null);
+        this(plan, phase, partitions, null, null);
     }
 
     /** Returns the initial state of a load. */
@@ -67,7 +69,7 @@ public record AppLoad(
     }
 
     AppLoad with(AppPhase newPhase, List<PartitionLoad> newPartitions) {
-        return new AppLoad(plan, newPhase, newPartitions, hold);
+        return new AppLoad(plan, newPhase, newPartitions, hold, liveRows);
     }
 
     public AppLoad replay(LoadChange change) {
@@ -128,8 +130,9 @@ public record AppLoad(
     public Optional<SetSize> setSize() {
         return isPinned() && !plan.isRollback()
                 ? Optional.of(SetSize.of(partitions.stream()
-                        .map(partition -> Objects.requireNonNull(partition.pin()))
-                        .toList()))
+                                .map(partition -> Objects.requireNonNull(partition.pin()))
+                                .toList())
+                        .withLive(liveRows))
                 : Optional.empty();
     }
 

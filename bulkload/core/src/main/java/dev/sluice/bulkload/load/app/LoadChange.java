@@ -15,6 +15,7 @@ import java.util.List;
 @JsonSubTypes({
     @JsonSubTypes.Type(LoadChange.ManifestsPinned.class),
     @JsonSubTypes.Type(LoadChange.SomeManifestsPinned.class),
+    @JsonSubTypes.Type(LoadChange.LiveRowsCounted.class),
     @JsonSubTypes.Type(LoadChange.PartitionsStaged.class),
     @JsonSubTypes.Type(LoadChange.MinReplicaCountSet.class),
     @JsonSubTypes.Type(LoadChange.HoldChanged.class),
@@ -81,6 +82,20 @@ public sealed interface LoadChange {
         }
     }
 
+    /** Records when the rows of the set expire. It is journaled together with the first pins. */
+    @JsonTypeName("live_rows_counted")
+    record LiveRowsCounted(LiveRowCount liveRows) implements LoadChange {
+        @Override
+        public int since() {
+            return LiveRowCount.SINCE;
+        }
+
+        @Override
+        public AppLoad replayOn(AppLoad load) {
+            return new AppLoad(load.plan(), load.phase(), load.partitions(), load.hold(), liveRows);
+        }
+    }
+
     /** In these partitions every member is staged. */
     @JsonTypeName("partitions_staged")
     record PartitionsStaged(List<StagedPartition> partitions) implements LoadChange {
@@ -121,7 +136,11 @@ public sealed interface LoadChange {
         @Override
         public AppLoad replayOn(AppLoad load) {
             return new AppLoad(
-                    load.plan().withMinReplicaCount(minReplicaCount), load.phase(), load.partitions(), load.hold());
+                    load.plan().withMinReplicaCount(minReplicaCount),
+                    load.phase(),
+                    load.partitions(),
+                    load.hold(),
+                    load.liveRows());
         }
     }
 
@@ -135,7 +154,7 @@ public sealed interface LoadChange {
 
         @Override
         public AppLoad replayOn(AppLoad load) {
-            return new AppLoad(load.plan(), load.phase(), load.partitions(), hold);
+            return new AppLoad(load.plan(), load.phase(), load.partitions(), hold, load.liveRows());
         }
     }
 

@@ -9,9 +9,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rows null if the set does not record its rows, or was pinned before format version 7
  * @param bytes the size of its data files
+ * @param live null if {@code rows} is null, or the set was pinned before format version 8
  */
 public record SetSize(
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long rows, long bytes) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long rows,
+        long bytes,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable LiveRowCount live) {
+    public SetSize(@Nullable Long rows, long bytes) {
+        this(rows, bytes, null);
+    }
+
     public static SetSize of(List<ManifestPin> pins) {
         Long rows = 0L;
         long bytes = 0;
@@ -22,14 +29,29 @@ public record SetSize(
         return new SetSize(rows, bytes);
     }
 
+    public SetSize withLive(@Nullable LiveRowCount counts) {
+        return new SetSize(rows, bytes, rows == null ? null : counts);
+    }
+
+    /** The size without the rows that are known to have expired at a time, in seconds since 2016, and without their share of the bytes. */
+    public SetSize liveAt(long time) {
+        if (rows == null || live == null || live.at(time) >= rows) {
+            return new SetSize(rows, bytes);
+        }
+        return new SetSize(live.at(time), (long) Math.ceil((double) bytes * live.at(time) / rows));
+    }
+
     /** The larger of each figure. The rows of this size stay unknown if they are. */
     SetSize atLeast(SetSize other) {
         Long larger = rows != null && other.rows != null && other.rows > rows ? other.rows : rows;
-        return new SetSize(larger, Math.max(bytes, other.bytes));
+        return new SetSize(
+                larger,
+                Math.max(bytes, other.bytes),
+                live == null || other.live == null ? null : live.atLeast(other.live));
     }
 
     /** Manifests are input, so their counts may be anything up to the largest long. */
-    private static long saturatedSum(long one, long other) {
+    static long saturatedSum(long one, long other) {
         return other > Long.MAX_VALUE - one ? Long.MAX_VALUE : one + other;
     }
 }

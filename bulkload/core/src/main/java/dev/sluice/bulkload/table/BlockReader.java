@@ -1,0 +1,121 @@
+package dev.sluice.bulkload.table;
+
+import static dev.sluice.bulkload.table.UnsupportedTableLayoutException.require;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import net.jpountz.lz4.LZ4Exception;
+
+/** Reads and decompresses the blocks of a file of {@link TableFormat#VERSION}, without verifying checksums. Not thread-safe. */
+final class BlockReader {
+    private static final int BLOCK_BYTES_MAX = 4 * 1024 * 1024;
+
+    private final TableInput file;
+    private final long fileBytes;
+    private final int readBytes;
+    private final Set<Codec> codecs;
+    private final ByteSink unpacked = new ByteSink();
+
+    /** The part of the file that was read last. */
+    private final ByteSink window = new ByteSink();
+
+    private long windowOffset;
+
+    /**
+     * @param readBytes the minimum length of a read
+     * @param codecs a block with another compression is unsupported
+     */
+    BlockReader(TableInput file, long fileBytes, int readBytes, Set<Codec> codecs) {
+        this.file = file;
+        this.fileBytes = fileBytes;
+        this.readBytes = readBytes;
+        this.codecs = codecs;
+    }
+
+    /** The result is valid until the next read. */
+    ByteSource metaindex() throws IOException, UnsupportedTableLayoutException {
+        ByteSource handles = handles();
+        return block(handles.varint(), handles.varint());
+    }
+
+    /** The result stays valid. */
+    ByteSource index() throws IOException, UnsupportedTableLayoutException {
+        ByteSource handles = handles();
+        handles.varint();
+        handles.varint();
+        ByteSource found = block(handles.varint(), handles.varint());
+        ByteSink kept = new ByteSink().put(found.array(), found.position(), found.remaining());
+        return new ByteSource(kept.array(), 0, kept.length());
+    }
+
+    /** The footer after its checksum type: the handles of the metaindex and the index. */
+    private ByteSource handles() throws IOException, UnsupportedTableLayoutException {
+        ByteSource footer = read(fileBytes - TableFormat.FOOTER_BYTES, TableFormat.FOOTER_BYTES);
+        int version = footer.position() + TableFormat.FOOTER_BYTES - Long.BYTES - Integer.BYTES;
+        require(
+                ByteSource.intAt(footer.array(), version) == TableFormat.VERSION,
+                "the file has an unsupported format version");
+        footer.skip(1);
+        return footer;
+    }
+
+    /** The result is valid until the next read. */
+    ByteSource block(long offset, long length) throws IOException, UnsupportedTableLayoutException {
+        require(length <= BLOCK_BYTES_MAX, "a block exceeds the size limit");
+        ByteSource stored = read(offset, (int) length + TableFormat.TRAILER_BYTES);
+        ByteSource content = new ByteSource(stored.array(), stored.skip(length), (int) length);
+        int number = stored.array()[stored.position()];
+        for (Codec codec : codecs) {
+            if (codec.number == number) {
+                return codec == Codec.NONE ? content : decompress(codec, content);
+            }
+        }
+        throw new UnsupportedTableLayoutException("a block uses a compression other than " + codecs);
+    }
+
+    private ByteSource decompress(Codec codec, ByteSource packed) throws UnsupportedTableLayoutException {
+        long length = packed.varint();
+        require(length <= BLOCK_BYTES_MAX, "a block exceeds the size limit");
+        unpacked.cut(0).extend((int) length);
+        try {
+            long found = codec == Codec.LZ4
+                    ? Codec.Lz4.FACTORY
+                            .safeDecompressor()
+                            .decompress(
+                                    packed.array(),
+                                    packed.position(),
+                                    packed.remaining(),
+                                    unpacked.array(),
+                                    0,
+                                    unpacked.length())
+                    : Zstd.decompressByteArray(
+                            unpacked.array(),
+                            0,
+                            unpacked.length(),
+                            packed.array(),
+                            packed.position(),
+                            packed.remaining());
+            require(found == length, "a block is shorter than its declared length");
+        } catch (LZ4Exception | ZstdException e) {
+            throw new UnsupportedTableLayoutException("a block cannot be decompressed: " + e.getMessage());
+        } catch (LinkageError e) {
+            throw new UnsupportedTableLayoutException("the native library for " + codec + " cannot be loaded: " + e);
+        }
+        return new ByteSource(unpacked.array(), 0, unpacked.length());
+    }
+
+    /** The result is valid until the next read. */
+    private ByteSource read(long offset, int length) throws IOException, UnsupportedTableLayoutException {
+        require(offset >= 0 && offset <= fileBytes - length, "a block is outside the bounds of the file");
+        if (offset < windowOffset || offset + length > windowOffset + window.length()) {
+            window.cut(0).extend((int) Math.min(fileBytes - offset, Math.max(length, readBytes)));
+            windowOffset = offset;
+            int read = file.read(ByteBuffer.wrap(window.array(), 0, window.length()), offset);
+            require(read == window.length(), "the file was truncated while it was being read");
+        }
+        return new ByteSource(window.array(), (int) (offset - windowOffset), length);
+    }
+}

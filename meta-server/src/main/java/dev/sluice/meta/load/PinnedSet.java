@@ -1,0 +1,29 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.bulkload.load.app.LiveRowCount;
+import dev.sluice.bulkload.load.app.ManifestPin;
+import dev.sluice.bulkload.load.app.SetSize;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a load has read of its file set.
+ *
+ * @param pins by partition index
+ * @param live empty if the set does not record its rows
+ */
+record PinnedSet(List<ManifestPin> pins, Optional<LiveRowCount> live) {
+    record Part(ManifestPin pin, Optional<LiveRowCount> live) {}
+
+    static PinnedSet of(List<Part> partitions) {
+        List<LiveRowCount> live =
+                partitions.stream().flatMap(part -> part.live().stream()).toList();
+        return new PinnedSet(
+                partitions.stream().map(Part::pin).toList(),
+                live.size() == partitions.size() ? Optional.of(LiveRowCount.sum(live)) : Optional.empty());
+    }
+
+    SetSize size() {
+        return SetSize.of(pins).withLive(live.orElse(null));
+    }
+}
