@@ -567,6 +567,7 @@ class LoadCommandTest {
         try (Onebox small = Onebox.start(
                 OneboxLayout.onFreePorts(directory.resolve("small"), 1, 3).with(options))) {
             String file = export("a", 1);
+            await().until(() -> small.metaState(0).nodes().size() == 3);
             small.stopReplicaServer(1);
 
             await().until(() ->
