@@ -33,10 +33,12 @@ public final class NewerDataOracle<V> {
     private record Change<V>(
             long number, String key, @Nullable V value, Origin origin) {}
 
+    private record Write<V>(Change<V> change, long time) {}
+
     private static final class Generation<V> {
         private final Map<String, Change<V>> visible = new TreeMap<>();
-        /** When a client last wrote each key, unless that write was hidden. */
-        private final Map<String, Long> writtenAt = new HashMap<>();
+        /** The last client write of each key, unless it was hidden. A merge may have overwritten it. */
+        private final Map<String, Write<V>> written = new HashMap<>();
         /** The changes that it shows, or that it has overwritten or replaced. */
         private final Set<Change<V>> received = new HashSet<>();
 
@@ -60,17 +62,27 @@ public final class NewerDataOracle<V> {
 
     /** A client's put or delete. */
     public void write(String key, @Nullable V value, long time) {
-        current.apply(new Change<>(++changes, key, value, Origin.CLIENT));
-        current.writtenAt.put(key, time);
+        Change<V> change = new Change<>(++changes, key, value, Origin.CLIENT);
+        current.apply(change);
+        current.written.put(key, new Write<>(change, time));
     }
 
     /** A key of the set keeps its state if a client wrote it since the as-of time. */
     public void merge(Map<String, ? extends @Nullable V> set, long asOf) {
         set.forEach((key, value) -> {
-            if (current.writtenAt.getOrDefault(key, Long.MIN_VALUE) < asOf) {
-                current.apply(new Change<>(++changes, key, value, Origin.MERGE));
+            Write<V> last = current.written.get(key);
+            if (last == null || last.time() < asOf) {
+                mergeRow(key, value);
             }
         });
+    }
+
+    /** A row that is the client's own write, as in an app checkpoint, does not overwrite that write. */
+    private void mergeRow(String key, @Nullable V value) {
+        Write<V> last = current.written.get(key);
+        boolean isTheWrite =
+                last != null && value != null && value.equals(last.change().value());
+        current.apply(last != null && isTheWrite ? last.change() : new Change<>(++changes, key, value, Origin.MERGE));
     }
 
     /** Rows and deletes take precedence over the set, but expired rows do not. */
@@ -78,7 +90,7 @@ public final class NewerDataOracle<V> {
         set.forEach((key, value) -> {
             Change<V> existing = current.visible.get(key);
             if (existing == null || (existing.value() != null && hasExpired.test(existing.value()))) {
-                current.apply(new Change<>(++changes, key, value, Origin.MERGE));
+                mergeRow(key, value);
             }
         });
     }
@@ -88,12 +100,11 @@ public final class NewerDataOracle<V> {
         Generation<V> next = new Generation<>();
         next.received.addAll(current.received);
         set.forEach((key, value) -> next.apply(new Change<>(++changes, key, value, Origin.REPLACE)));
-        current.writtenAt.forEach((key, time) -> {
-            if (time >= asOf) {
-                next.writtenAt.put(key, time);
-                Change<V> change = current.visible.get(key);
-                if (change != null && change.origin() == Origin.CLIENT) {
-                    next.apply(change);
+        current.written.forEach((key, write) -> {
+            if (write.time() >= asOf) {
+                next.written.put(key, write);
+                if (write.change().equals(current.visible.get(key))) {
+                    next.apply(write.change());
                 }
             }
         });
@@ -127,7 +138,7 @@ public final class NewerDataOracle<V> {
                 // A write stands for the earlier changes of its key.
                 current.received.stream().filter(each -> each.key().equals(key)).forEach(target.received::add);
                 target.apply(change);
-                target.writtenAt.put(key, Objects.requireNonNull(current.writtenAt.get(key)));
+                target.written.put(key, Objects.requireNonNull(current.written.get(key)));
             });
         }
         current = target;
