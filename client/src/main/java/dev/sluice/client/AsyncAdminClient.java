@@ -3,86 +3,26 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.AppEnvOperation;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
-import dev.sluice.wire.admin.CheckStopRequest;
-import dev.sluice.wire.admin.CheckStopResponse;
-import dev.sluice.wire.admin.ClusterInfoRequest;
-import dev.sluice.wire.admin.ClusterInfoResponse;
-import dev.sluice.wire.admin.Command;
-import dev.sluice.wire.admin.CreateAppOptions;
-import dev.sluice.wire.admin.CreateAppRequest;
-import dev.sluice.wire.admin.CreateAppResponse;
 import dev.sluice.wire.admin.DrainNodeRequest;
-import dev.sluice.wire.admin.DrainNodeResponse;
-import dev.sluice.wire.admin.DropAppOptions;
-import dev.sluice.wire.admin.DropAppRequest;
-import dev.sluice.wire.admin.DropAppResponse;
-import dev.sluice.wire.admin.GetAtomicIdempotentRequest;
-import dev.sluice.wire.admin.GetAtomicIdempotentResponse;
-import dev.sluice.wire.admin.GetMaxReplicaCountRequest;
-import dev.sluice.wire.admin.GetMaxReplicaCountResponse;
 import dev.sluice.wire.admin.ListAppsRequest;
-import dev.sluice.wire.admin.ListAppsResponse;
-import dev.sluice.wire.admin.ListNodesRequest;
-import dev.sluice.wire.admin.ListNodesResponse;
-import dev.sluice.wire.admin.MetaControlRequest;
-import dev.sluice.wire.admin.MetaControlResponse;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.admin.NodeStatus;
 import dev.sluice.wire.admin.PatternMatchType;
-import dev.sluice.wire.admin.QueryAppInfoRequest;
-import dev.sluice.wire.admin.QueryAppInfoResponse;
-import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
-import dev.sluice.wire.admin.QueryDiskInfoRequest;
 import dev.sluice.wire.admin.QueryDiskInfoResponse;
 import dev.sluice.wire.admin.QueryManualCompactRequest;
-import dev.sluice.wire.admin.QueryManualCompactResponse;
-import dev.sluice.wire.admin.QueryPlacementRequest;
-import dev.sluice.wire.admin.QueryPlacementResponse;
-import dev.sluice.wire.admin.QueryReplicaDecreeRequest;
-import dev.sluice.wire.admin.QueryReplicaDecreeResponse;
-import dev.sluice.wire.admin.QueryReplicaInfoRequest;
-import dev.sluice.wire.admin.QueryReplicaInfoResponse;
-import dev.sluice.wire.admin.RecallAppRequest;
-import dev.sluice.wire.admin.RecallAppResponse;
-import dev.sluice.wire.admin.RenameAppRequest;
-import dev.sluice.wire.admin.RenameAppResponse;
 import dev.sluice.wire.admin.ReplicaInfo;
-import dev.sluice.wire.admin.SetAtomicIdempotentRequest;
-import dev.sluice.wire.admin.SetAtomicIdempotentResponse;
-import dev.sluice.wire.admin.SetMaxReplicaCountRequest;
-import dev.sluice.wire.admin.SetMaxReplicaCountResponse;
-import dev.sluice.wire.admin.StartManualCompactRequest;
-import dev.sluice.wire.admin.StartManualCompactResponse;
 import dev.sluice.wire.admin.UpdateAppEnvRequest;
-import dev.sluice.wire.admin.UpdateAppEnvResponse;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
-import dev.sluice.wire.bulkload.ClearBulkLoadStateRequest;
-import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
-import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
-import dev.sluice.wire.bulkload.ControlBulkLoadResponse;
 import dev.sluice.wire.bulkload.ExportCheck;
-import dev.sluice.wire.bulkload.LoadMode;
-import dev.sluice.wire.bulkload.PublishBulkLoadRequest;
-import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
-import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
-import dev.sluice.wire.bulkload.QueryLoadHistoryResponse;
-import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
-import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
-import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -119,9 +59,10 @@ import java.util.concurrent.CompletableFuture;
  * server.
  */
 public final class AsyncAdminClient {
-    private static final String APP_TYPE = "pegasus";
-
     private final AdminCalls calls;
+    private final AppRequests apps;
+    private final NodeRequests nodes;
+    private final LoadRequests loads;
     private final EventLoop loop;
     private final Pauses pauses;
 
@@ -129,6 +70,17 @@ public final class AsyncAdminClient {
         this.calls = calls;
         this.loop = loop;
         this.pauses = pauses;
+        apps = new AppRequests(calls);
+        nodes = new NodeRequests(calls);
+        loads = new LoadRequests(calls);
+    }
+
+    AppRequests apps() {
+        return apps;
+    }
+
+    LoadRequests loads() {
+        return loads;
     }
 
     /** Returns the known meta servers: the configured ones and those discovered since. Sends no request. */
@@ -162,30 +114,7 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<Integer> createApp(
             String name, int partitionCount, int replicaCount, Map<String, String> envs, boolean failIfExists) {
-        CreateAppRequest request = new CreateAppRequest()
-                .setAppName(name)
-                .setOptions(new CreateAppOptions()
-                        .setPartitionCount(partitionCount)
-                        .setReplicaCount(replicaCount)
-                        .setSuccessIfExist(!failIfExists)
-                        .setAppType(APP_TYPE)
-                        .setIsStateful(true)
-                        .setEnvs(new TreeMap<>(envs)));
-        String what = "create app '" + name + "'";
-        CompletableFuture<CreateAppResponse> reply = failIfExists
-                ? calls.callOnce(
-                        what,
-                        AdminRpcs.CREATE_APP,
-                        request,
-                        CreateAppResponse::getErr,
-                        CreateAppResponse::getHintMessage)
-                : calls.callUntilServed(
-                        what,
-                        AdminRpcs.CREATE_APP,
-                        request,
-                        CreateAppResponse::getErr,
-                        CreateAppResponse::getHintMessage);
-        return reply.thenApply(CreateAppResponse::getAppid);
+        return apps.createApp(name, partitionCount, replicaCount, envs, failIfExists);
     }
 
     /**
@@ -208,17 +137,7 @@ public final class AsyncAdminClient {
      * @param reserveSeconds the time until the dropped app expires; 0 for the cluster's default
      */
     public CompletableFuture<Void> dropApp(String name, long reserveSeconds) {
-        DropAppOptions dropOptions = new DropAppOptions().setSuccessIfNotExist(false);
-        if (reserveSeconds > 0) {
-            dropOptions.setReserveSeconds(reserveSeconds);
-        }
-        return calls.callOnce(
-                        "drop app '" + name + "'",
-                        AdminRpcs.DROP_APP,
-                        new DropAppRequest().setAppName(name).setOptions(dropOptions),
-                        DropAppResponse::getErr,
-                        AdminCalls::noHint)
-                .thenAccept(reply -> {});
+        return apps.dropApp(name, reserveSeconds);
     }
 
     /**
@@ -230,13 +149,7 @@ public final class AsyncAdminClient {
      * @param newName the name of the recalled app; empty to keep its old name
      */
     public CompletableFuture<AppInfo> recallApp(int appId, String newName) {
-        return calls.callOnce(
-                        "recall app " + appId,
-                        AdminRpcs.RECALL_APP,
-                        new RecallAppRequest().setAppId(appId).setNewAppName(newName),
-                        RecallAppResponse::getErr,
-                        RecallAppResponse::getHintMessage)
-                .thenApply(RecallAppResponse::getInfo);
+        return apps.recallApp(appId, newName);
     }
 
     /**
@@ -246,18 +159,12 @@ public final class AsyncAdminClient {
      * invalid.
      */
     public CompletableFuture<Void> renameApp(String oldName, String newName) {
-        return calls.callOnce(
-                        "rename app '" + oldName + "' to '" + newName + "'",
-                        AdminRpcs.RENAME_APP,
-                        new RenameAppRequest().setOldAppName(oldName).setNewAppName(newName),
-                        RenameAppResponse::getErr,
-                        RenameAppResponse::getHintMessage)
-                .thenAccept(reply -> {});
+        return apps.renameApp(oldName, newName);
     }
 
     /** Lists the apps with the given status, ordered by id. {@code AS_INVALID} matches every status. */
     public CompletableFuture<List<AppInfo>> listApps(AppStatus status) {
-        return listApps(new ListAppsRequest().setStatus(status));
+        return apps.listApps(new ListAppsRequest().setStatus(status));
     }
 
     /**
@@ -266,20 +173,10 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_NOT_IMPLEMENTED} if the cluster does not support the match type.
      */
     public CompletableFuture<List<AppInfo>> listApps(AppStatus status, String pattern, PatternMatchType type) {
-        return listApps(new ListAppsRequest()
+        return apps.listApps(new ListAppsRequest()
                 .setStatus(status)
                 .setAppNamePattern(pattern)
                 .setMatchType(type));
-    }
-
-    private CompletableFuture<List<AppInfo>> listApps(ListAppsRequest request) {
-        return calls.call(
-                        "list apps",
-                        AdminRpcs.LIST_APPS,
-                        request,
-                        ListAppsResponse::getErr,
-                        ListAppsResponse::getHintMessage)
-                .thenApply(ListAppsResponse::getInfos);
     }
 
     /**
@@ -289,7 +186,7 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<AppInfo> app(String name) {
         return listApps(AppStatus.AS_AVAILABLE, name, PatternMatchType.PMT_MATCH_EXACT)
-                .thenApply(apps -> apps.stream()
+                .thenApply(found -> found.stream()
                         .filter(app -> app.getAppName().equals(name))
                         .findFirst()
                         .orElseThrow(() -> new ClientException(
@@ -303,12 +200,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if there is no such app.
      */
     public CompletableFuture<QueryConfigResponse> queryConfig(String app) {
-        return calls.call(
-                "configuration of app '" + app + "'",
-                AdminRpcs.QUERY_CONFIG,
-                new QueryConfigRequest().setAppName(app),
-                QueryConfigResponse::getErr,
-                AdminCalls::noHint);
+        return apps.queryConfig(app);
     }
 
     /**
@@ -320,7 +212,7 @@ public final class AsyncAdminClient {
      * @param envs the envs to set; must not be empty
      */
     public CompletableFuture<Void> setAppEnvs(String app, Map<String, String> envs) {
-        return updateAppEnvs(new UpdateAppEnvRequest()
+        return apps.updateAppEnvs(new UpdateAppEnvRequest()
                         .setAppName(app)
                         .setOp(AppEnvOperation.APP_ENV_OP_SET)
                         .setKeys(List.copyOf(envs.keySet()))
@@ -336,7 +228,7 @@ public final class AsyncAdminClient {
      * @param keys the envs to delete; must not be empty. Keys that are not set are ignored
      */
     public CompletableFuture<String> deleteAppEnvs(String app, List<String> keys) {
-        return updateAppEnvs(new UpdateAppEnvRequest()
+        return apps.updateAppEnvs(new UpdateAppEnvRequest()
                 .setAppName(app)
                 .setOp(AppEnvOperation.APP_ENV_OP_DEL)
                 .setKeys(List.copyOf(keys)));
@@ -350,20 +242,10 @@ public final class AsyncAdminClient {
      * @param prefix selects the envs that start with this prefix followed by a dot; empty selects all
      */
     public CompletableFuture<String> clearAppEnvs(String app, String prefix) {
-        return updateAppEnvs(new UpdateAppEnvRequest()
+        return apps.updateAppEnvs(new UpdateAppEnvRequest()
                 .setAppName(app)
                 .setOp(AppEnvOperation.APP_ENV_OP_CLEAR)
                 .setClearPrefix(prefix));
-    }
-
-    private CompletableFuture<String> updateAppEnvs(UpdateAppEnvRequest request) {
-        return calls.call(
-                        "envs of app '" + request.getAppName() + "'",
-                        AdminRpcs.UPDATE_APP_ENV,
-                        request,
-                        UpdateAppEnvResponse::getErr,
-                        UpdateAppEnvResponse::getHintMessage)
-                .thenApply(UpdateAppEnvResponse::getHintMessage);
     }
 
     /**
@@ -372,13 +254,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
     public CompletableFuture<Integer> maxReplicaCount(String app) {
-        return calls.call(
-                        "replica count of app '" + app + "'",
-                        AdminRpcs.GET_MAX_REPLICA_COUNT,
-                        new GetMaxReplicaCountRequest().setAppName(app),
-                        GetMaxReplicaCountResponse::getErr,
-                        GetMaxReplicaCountResponse::getHintMessage)
-                .thenApply(GetMaxReplicaCountResponse::getMaxReplicaCount);
+        return apps.maxReplicaCount(app);
     }
 
     /**
@@ -389,13 +265,7 @@ public final class AsyncAdminClient {
      * the count; with {@code ERR_STATE_FREEZED} if the cluster is frozen.
      */
     public CompletableFuture<Integer> setMaxReplicaCount(String app, int count) {
-        return calls.call(
-                        "set replica count of app '" + app + "' to " + count,
-                        AdminRpcs.SET_MAX_REPLICA_COUNT,
-                        new SetMaxReplicaCountRequest().setAppName(app).setMaxReplicaCount(count),
-                        SetMaxReplicaCountResponse::getErr,
-                        SetMaxReplicaCountResponse::getHintMessage)
-                .thenApply(SetMaxReplicaCountResponse::getOldMaxReplicaCount);
+        return apps.setMaxReplicaCount(app, count);
     }
 
     /**
@@ -404,13 +274,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
     public CompletableFuture<Boolean> atomicIdempotent(String app) {
-        return calls.call(
-                        "atomic_idempotent of app '" + app + "'",
-                        AdminRpcs.GET_ATOMIC_IDEMPOTENT,
-                        new GetAtomicIdempotentRequest().setAppName(app),
-                        GetAtomicIdempotentResponse::getErr,
-                        GetAtomicIdempotentResponse::getHintMessage)
-                .thenApply(GetAtomicIdempotentResponse::isAtomicIdempotent);
+        return apps.atomicIdempotent(app);
     }
 
     /**
@@ -419,13 +283,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_STATE_FREEZED} if the cluster is frozen.
      */
     public CompletableFuture<Boolean> setAtomicIdempotent(String app, boolean wanted) {
-        return calls.call(
-                        "set atomic_idempotent of app '" + app + "'",
-                        AdminRpcs.SET_ATOMIC_IDEMPOTENT,
-                        new SetAtomicIdempotentRequest().setAppName(app).setAtomicIdempotent(wanted),
-                        SetAtomicIdempotentResponse::getErr,
-                        SetAtomicIdempotentResponse::getHintMessage)
-                .thenApply(SetAtomicIdempotentResponse::isOldAtomicIdempotent);
+        return apps.setAtomicIdempotent(app, wanted);
     }
 
     /**
@@ -436,24 +294,7 @@ public final class AsyncAdminClient {
      * the env {@code manual_compact.disabled} is true; with {@code ERR_INVALID_PARAMETERS} if the cluster rejects an option.
      */
     public CompletableFuture<Void> startManualCompaction(String app, CompactionOptions options) {
-        return sendCompaction(app, options).thenAccept(reply -> {});
-    }
-
-    CompletableFuture<StartManualCompactResponse> sendCompaction(String app, CompactionOptions options) {
-        StartManualCompactRequest request = new StartManualCompactRequest()
-                .setAppName(app)
-                .setTargetLevel(options.targetLevel())
-                .setBottommost(options.bottommost())
-                .setMaxRunningCount(options.maxRunning());
-        if (options.triggerTimeSeconds() > 0) {
-            request.setTriggerTime(options.triggerTimeSeconds());
-        }
-        return calls.callOnce(
-                "start manual compaction of app '" + app + "'",
-                AdminRpcs.START_MANUAL_COMPACT,
-                request,
-                StartManualCompactResponse::getErr,
-                StartManualCompactResponse::getHintMsg);
+        return apps.sendCompaction(app, options).thenAccept(reply -> {});
     }
 
     /**
@@ -463,53 +304,21 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} or {@code ERR_APP_DROPPED} if there is no such app.
      */
     public CompletableFuture<OptionalInt> queryManualCompaction(String app) {
-        return query(new QueryManualCompactRequest(app))
+        return apps.query(new QueryManualCompactRequest(app))
                 .thenApply(reply ->
                         reply.map(found -> OptionalInt.of(found.getProgress())).orElse(OptionalInt.empty()));
-    }
-
-    /** Empty if no compaction was started. */
-    CompletableFuture<Optional<QueryManualCompactResponse>> query(QueryManualCompactRequest request) {
-        String what = "manual compaction of app '" + request.getAppName() + "'";
-        return calls.metas()
-                .call(what, AdminRpcs.QUERY_MANUAL_COMPACT_STATUS, request, QueryManualCompactResponse::getErr)
-                .thenApply(reply -> {
-                    if (Wire.error(reply.getErr()) == ErrorCode.ERR_INVALID_STATE) {
-                        return Optional.empty();
-                    }
-                    AdminCalls.expectOk(what, reply.getErr(), reply.getHintMsg());
-                    return Optional.of(reply);
-                });
     }
 
     // Nodes and cluster
 
     /** Returns the replica servers known to the meta leader and their liveness, ordered by address. */
     public CompletableFuture<Map<HostPort, NodeStatus>> listNodes() {
-        return calls.call(
-                        "list nodes",
-                        AdminRpcs.LIST_NODES,
-                        new ListNodesRequest(),
-                        ListNodesResponse::getErr,
-                        AdminCalls::noHint)
-                .thenApply(reply -> {
-                    Map<HostPort, NodeStatus> nodes = new TreeMap<>();
-                    reply.getInfos()
-                            .forEach(node -> Wire.find(node.getNode(), node.getHpNode())
-                                    .ifPresent(address -> nodes.put(address, node.getStatus())));
-                    return nodes;
-                });
+        return nodes.listNodes();
     }
 
     /** Returns the racks, the drains, and the partitions that could be spread more evenly over the racks. */
     public CompletableFuture<PlacementStatus> placement() {
-        return calls.call(
-                        "query placement",
-                        AdminRpcs.QUERY_PLACEMENT,
-                        new QueryPlacementRequest(),
-                        QueryPlacementResponse::getErr,
-                        AdminCalls::noHint)
-                .thenApply(PlacementStatus::of);
+        return nodes.placement();
     }
 
     /**
@@ -517,56 +326,27 @@ public final class AsyncAdminClient {
      * the progress.
      */
     public CompletableFuture<Void> drainNode(HostPort server) {
-        return setDrain("drain " + server, new DrainNodeRequest(server.toString(), false));
+        return nodes.setDrain("drain " + server, new DrainNodeRequest(server.toString(), false));
     }
 
     /** Lets a draining or drained server take replicas again. */
     public CompletableFuture<Void> cancelDrain(HostPort server) {
-        return setDrain("cancel the drain of " + server, new DrainNodeRequest(server.toString(), true));
-    }
-
-    private CompletableFuture<Void> setDrain(String what, DrainNodeRequest request) {
-        return calls.call(
-                        what,
-                        AdminRpcs.DRAIN_NODE,
-                        request,
-                        DrainNodeResponse::getErr,
-                        DrainNodeResponse::getHintMessage)
-                .thenAccept(reply -> {});
+        return nodes.setDrain("cancel the drain of " + server, new DrainNodeRequest(server.toString(), true));
     }
 
     /** Checks whether these servers and all servers of these racks can be stopped together. Fails for an unknown server or rack. */
     public CompletableFuture<StopSafety> checkStop(List<HostPort> servers, List<String> racks) {
-        return calls.call(
-                        "check stop",
-                        AdminRpcs.CHECK_STOP,
-                        new CheckStopRequest(
-                                servers.stream().map(HostPort::toString).toList(), List.copyOf(racks)),
-                        CheckStopResponse::getErr,
-                        CheckStopResponse::getHintMessage)
-                .thenApply(StopSafety::of);
+        return nodes.checkStop(servers, racks);
     }
 
     /** Returns the cluster's properties as key-value pairs, in the order that the meta leader reports them. */
     public CompletableFuture<Map<String, String>> clusterInfo() {
-        return calls.call(
-                        "cluster info",
-                        AdminRpcs.CLUSTER_INFO,
-                        new ClusterInfoRequest(),
-                        ClusterInfoResponse::getErr,
-                        AdminCalls::noHint)
-                .thenApply(reply -> {
-                    Map<String, String> info = new LinkedHashMap<>();
-                    for (int i = 0; i < Math.min(reply.getKeysSize(), reply.getValuesSize()); i++) {
-                        info.put(reply.getKeys().get(i), reply.getValues().get(i));
-                    }
-                    return info;
-                });
+        return nodes.clusterInfo();
     }
 
     /** Returns the function level, which controls how much the meta leader repairs and balances automatically. */
     public CompletableFuture<MetaFunctionLevel> functionLevel() {
-        return controlMeta(MetaFunctionLevel.FL_INVALID);
+        return nodes.controlMeta(MetaFunctionLevel.FL_INVALID);
     }
 
     /**
@@ -579,27 +359,12 @@ public final class AsyncAdminClient {
         if (level == MetaFunctionLevel.FL_INVALID) {
             throw new IllegalArgumentException("expected a function level, found " + level);
         }
-        return controlMeta(level);
-    }
-
-    private CompletableFuture<MetaFunctionLevel> controlMeta(MetaFunctionLevel level) {
-        return calls.call(
-                        "function level",
-                        AdminRpcs.CONTROL_META,
-                        new MetaControlRequest().setLevel(level),
-                        MetaControlResponse::getErr,
-                        AdminCalls::noHint)
-                .thenApply(MetaControlResponse::getOldLevel);
+        return nodes.controlMeta(level);
     }
 
     /** Runs a remote command on a server and completes with its output. A failed command completes normally with its error text. */
     public CompletableFuture<String> remoteCommand(HostPort server, String command, List<String> arguments) {
-        return calls.callServer(
-                        "remote command " + command + " on " + server,
-                        server,
-                        AdminRpcs.REMOTE_COMMAND,
-                        new Command().setCmd(command).setArguments(List.copyOf(arguments)))
-                .thenApply(WireString::text);
+        return nodes.remoteCommand(server, command, arguments);
     }
 
     /**
@@ -610,12 +375,7 @@ public final class AsyncAdminClient {
      * @param app the app whose replicas are listed; empty for all apps
      */
     public CompletableFuture<QueryDiskInfoResponse> diskInfo(HostPort server, String app) {
-        return calls.callServer(
-                "disk info of " + server,
-                server,
-                AdminRpcs.QUERY_DISK_INFO,
-                new QueryDiskInfoRequest().setAppName(app),
-                QueryDiskInfoResponse::getErr);
+        return nodes.diskInfo(server, app);
     }
 
     /**
@@ -623,13 +383,7 @@ public final class AsyncAdminClient {
      * replica's status, ballot, decrees and data directory tag. Replicas that are being opened or closed may be missing.
      */
     public CompletableFuture<List<ReplicaInfo>> replicaInfo(HostPort server) {
-        return calls.callServer(
-                        "replica info of " + server,
-                        server,
-                        AdminRpcs.QUERY_REPLICA_INFO,
-                        new QueryReplicaInfoRequest(),
-                        QueryReplicaInfoResponse::getErr)
-                .thenApply(QueryReplicaInfoResponse::getReplicas);
+        return nodes.replicaInfo(server);
     }
 
     /**
@@ -637,13 +391,7 @@ public final class AsyncAdminClient {
      * replica server does not know an app's timestamps or flags, or whether it was dropped.
      */
     public CompletableFuture<List<AppInfo>> appInfo(HostPort server) {
-        return calls.callServer(
-                        "app info of " + server,
-                        server,
-                        AdminRpcs.QUERY_APP_INFO,
-                        new QueryAppInfoRequest(),
-                        QueryAppInfoResponse::getErr)
-                .thenApply(QueryAppInfoResponse::getApps);
+        return nodes.appInfo(server);
     }
 
     /**
@@ -653,13 +401,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_OBJECT_NOT_FOUND} if the server has no replica of the partition.
      */
     public CompletableFuture<Long> replicaDecree(HostPort server, Gpid gpid) {
-        return calls.callServer(
-                        "decree of " + gpid + " on " + server,
-                        server,
-                        AdminRpcs.QUERY_REPLICA_DECREE,
-                        new QueryReplicaDecreeRequest().setPid(Wire.gpid(gpid)),
-                        QueryReplicaDecreeResponse::getErr)
-                .thenApply(QueryReplicaDecreeResponse::getLastDecree);
+        return nodes.replicaDecree(server, gpid);
     }
 
     // Bulk load
@@ -684,18 +426,7 @@ public final class AsyncAdminClient {
      * cluster has not been upgraded to a release that enforces them. The size guard's verdict is the result of the load.
      */
     public CompletableFuture<Void> startBulkLoad(LoadSource source, LoadConditions conditions) {
-        return sendLoad(source, conditions, new ExportCheck(), false).thenAccept(reply -> {});
-    }
-
-    CompletableFuture<StartBulkLoadResponse> sendLoad(
-            LoadSource source, LoadConditions conditions, ExportCheck check, boolean isDryRun) {
-        StartBulkLoadRequest request = conditions.applyTo(request(source));
-        if (check.isIfNewer() || request.isSetAsOfMs()) {
-            request.setExportCheck(check);
-        }
-        return isDryRun
-                ? start("dry run of a bulk load of app '" + source.app() + "'", request.setDryRun(true))
-                : start("start bulk load of app '" + source.app() + "'", request);
+        return loads.sendLoad(source, conditions, new ExportCheck(), false).thenAccept(reply -> {});
     }
 
     /**
@@ -711,21 +442,7 @@ public final class AsyncAdminClient {
 
     /** Performs a dry run that also checks the conditions. Fails with {@code ERR_INVALID_DATA} if the size guard would reject the load. */
     public CompletableFuture<String> forecastBulkLoad(LoadSource source, LoadConditions conditions) {
-        return sendLoad(source, conditions, new ExportCheck(), true).thenApply(StartBulkLoadResponse::getHintMsg);
-    }
-
-    private static StartBulkLoadRequest request(LoadSource source) {
-        StartBulkLoadRequest request = new StartBulkLoadRequest()
-                .setAppName(source.app())
-                .setClusterName(source.clusterName())
-                .setFileProviderType(source.provider())
-                .setRemoteRootPath(source.rootPath())
-                .setIngestBehind(source.mode() == LoadMode.BEHIND);
-        if (source.priority() != 0) {
-            request.setPriority(source.priority());
-        }
-        // Only REPLACE needs the mode field. MERGE and BEHIND are expressed by Pegasus' ingest_behind flag.
-        return source.mode() == LoadMode.REPLACE ? request.setMode(LoadMode.REPLACE.getValue()) : request;
+        return loads.sendLoad(source, conditions, new ExportCheck(), true).thenApply(StartBulkLoadResponse::getHintMsg);
     }
 
     /**
@@ -738,7 +455,7 @@ public final class AsyncAdminClient {
      * @param generation the id of the load that created the generation; 0 for the app's initial generation
      */
     public CompletableFuture<Void> rollbackBulkLoad(String app, long generation) {
-        return sendRollback(app, generation, false).thenAccept(reply -> {});
+        return loads.sendRollback(app, generation, false).thenAccept(reply -> {});
     }
 
     /**
@@ -747,26 +464,7 @@ public final class AsyncAdminClient {
      * writes the generation lacks, or if it would hide merged rows.
      */
     public CompletableFuture<Void> rollbackBulkLoadKeepingWrites(String app, long generation) {
-        return sendRollback(app, generation, true).thenAccept(reply -> {});
-    }
-
-    CompletableFuture<StartBulkLoadResponse> sendRollback(String app, long generation, boolean keepsWrites) {
-        StartBulkLoadRequest request = new StartBulkLoadRequest()
-                .setAppName(app)
-                .setMode(LoadMode.ROLLBACK.getValue())
-                .setRollbackTo(generation);
-        return start(
-                "rollback of app '" + app + "' to generation " + generation,
-                keepsWrites ? request.setKeepWrites(true) : request);
-    }
-
-    private CompletableFuture<StartBulkLoadResponse> start(String what, StartBulkLoadRequest request) {
-        return calls.callOnce(
-                what,
-                LoadConditions.restrict(request) ? AdminRpcs.START_CONDITIONAL_BULK_LOAD : AdminRpcs.START_BULK_LOAD,
-                request,
-                StartBulkLoadResponse::getErr,
-                StartBulkLoadResponse::getHintMsg);
+        return loads.sendRollback(app, generation, true).thenAccept(reply -> {});
     }
 
     /**
@@ -780,7 +478,7 @@ public final class AsyncAdminClient {
      * @param apps 1 to 100 apps
      */
     public CompletableFuture<Void> publishBulkLoad(List<String> apps) {
-        return sendPublish(apps).thenAccept(reply -> {});
+        return loads.sendPublish(apps).thenAccept(reply -> {});
     }
 
     /**
@@ -795,26 +493,8 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<Void> publishBulkLoadById(Map<String, Long> loadIds) {
         Map<String, Long> sorted = new TreeMap<>(loadIds);
-        return sendPublish(List.copyOf(sorted.keySet()), List.copyOf(sorted.values()))
+        return loads.sendPublish(List.copyOf(sorted.keySet()), List.copyOf(sorted.values()))
                 .thenAccept(reply -> {});
-    }
-
-    CompletableFuture<PublishBulkLoadResponse> sendPublish(List<String> apps, List<Long> loadIds) {
-        return calls.call(
-                "publish bulk load of " + String.join(",", apps) + " by load id",
-                AdminRpcs.PUBLISH_BULK_LOAD_BY_ID,
-                new PublishBulkLoadRequest(List.copyOf(apps)).setLoadIds(List.copyOf(loadIds)),
-                PublishBulkLoadResponse::getErr,
-                PublishBulkLoadResponse::getHintMsg);
-    }
-
-    CompletableFuture<PublishBulkLoadResponse> sendPublish(List<String> apps) {
-        return calls.callOnce(
-                "publish bulk load of " + String.join(",", apps),
-                AdminRpcs.PUBLISH_BULK_LOAD,
-                new PublishBulkLoadRequest(List.copyOf(apps)),
-                PublishBulkLoadResponse::getErr,
-                PublishBulkLoadResponse::getHintMsg);
     }
 
     /**
@@ -824,13 +504,7 @@ public final class AsyncAdminClient {
      * {@code ERR_INVALID_STATE} if the load's state does not allow the change.
      */
     public CompletableFuture<Void> controlBulkLoad(String app, BulkLoadControlType type) {
-        return calls.callOnce(
-                        type + " bulk load of app '" + app + "'",
-                        AdminRpcs.CONTROL_BULK_LOAD,
-                        new ControlBulkLoadRequest().setAppName(app).setType(type),
-                        ControlBulkLoadResponse::getErr,
-                        ControlBulkLoadResponse::getHintMsg)
-                .thenAccept(reply -> {});
+        return loads.controlBulkLoad(app, type);
     }
 
     /**
@@ -839,7 +513,7 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app.
      */
     public CompletableFuture<LoadStatus> queryBulkLoad(String app) {
-        return query(new QueryBulkLoadRequest(app)).thenApply(LoadStatus::of);
+        return loads.query(new QueryBulkLoadRequest(app)).thenApply(LoadStatus::of);
     }
 
     /**
@@ -849,35 +523,7 @@ public final class AsyncAdminClient {
      * cluster has not been upgraded to a release that keeps the history.
      */
     public CompletableFuture<List<LoadHistoryEntry>> loadHistory(String app) {
-        return calls.call(
-                        "load history of app '" + app + "'",
-                        AdminRpcs.QUERY_LOAD_HISTORY,
-                        new QueryBulkLoadRequest(app),
-                        QueryLoadHistoryResponse::getErr,
-                        QueryLoadHistoryResponse::getHintMsg)
-                .thenApply(reply ->
-                        reply.getLoads().stream().map(LoadHistoryEntry::of).toList());
-    }
-
-    CompletableFuture<QueryLoadTargetResponse> query(QueryLoadTargetRequest request) {
-        return calls.call(
-                "prepare a load of app '" + request.getAppName() + "'",
-                AdminRpcs.QUERY_LOAD_TARGET,
-                request,
-                QueryLoadTargetResponse::getErr,
-                QueryLoadTargetResponse::getHint);
-    }
-
-    CompletableFuture<QueryBulkLoadResponse> query(QueryBulkLoadRequest request) {
-        String what = "query bulk load of app '" + request.getAppName() + "'";
-        return calls.metas()
-                .call(what, AdminRpcs.QUERY_BULK_LOAD_STATUS, request, QueryBulkLoadResponse::getErr)
-                .thenApply(reply -> {
-                    if (!LoadStatus.isAnswer(reply)) {
-                        AdminCalls.expectOk(what, reply.getErr(), reply.getHintMsg());
-                    }
-                    return reply;
-                });
+        return loads.loadHistory(app);
     }
 
     /**
@@ -886,12 +532,6 @@ public final class AsyncAdminClient {
      * <p>Fails with {@code ERR_APP_NOT_EXIST} if there is no such app; with {@code ERR_INVALID_STATE} if a load is in progress.
      */
     public CompletableFuture<String> clearBulkLoad(String app) {
-        return calls.call(
-                        "clear bulk load of app '" + app + "'",
-                        AdminRpcs.CLEAR_BULK_LOAD,
-                        new ClearBulkLoadStateRequest().setAppName(app),
-                        ClearBulkLoadStateResponse::getErr,
-                        ClearBulkLoadStateResponse::getHintMsg)
-                .thenApply(ClearBulkLoadStateResponse::getHintMsg);
+        return loads.clearBulkLoad(app);
     }
 }

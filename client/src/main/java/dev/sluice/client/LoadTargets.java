@@ -12,6 +12,6 @@ public final class LoadTargets {
     }
 
     public QueryLoadTargetResponse query(QueryLoadTargetRequest request) {
-        return ClientException.await(admin.query(request));
+        return ClientException.await(admin.loads().query(request));
     }
 }

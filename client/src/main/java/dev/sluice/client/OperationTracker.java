@@ -74,8 +74,8 @@ public final class OperationTracker {
         if (check.isIfNewer()) {
             // An older meta server would ignore the condition. The format never falls, so none can become the leader
             // later.
-            int format =
-                    await(admin.query(new QueryLoadTargetRequest(source.app()))).getFormat();
+            int format = await(admin.loads().query(new QueryLoadTargetRequest(source.app())))
+                    .getFormat();
             if (format < IF_NEWER_SINCE) {
                 throw new ClientException(
                         ErrorCode.ERR_INVALID_STATE,
@@ -83,7 +83,7 @@ public final class OperationTracker {
                                 + ": finish the upgrade (see cluster_info)");
             }
         }
-        return await(admin.sendLoad(source, conditions, check, isDryRun));
+        return await(admin.loads().sendLoad(source, conditions, check, isDryRun));
     }
 
     private static ExportVerdict verdictOf(StartBulkLoadResponse reply) {
@@ -95,8 +95,10 @@ public final class OperationTracker {
 
     /** Approves held loads: those with the given ids, one for each app, or without ids whichever the apps have. */
     public Approval publishLoads(List<String> apps, List<Long> loadIds) {
-        PublishBulkLoadResponse reply =
-                await(loadIds.isEmpty() ? admin.sendPublish(apps) : admin.sendPublish(apps, loadIds));
+        PublishBulkLoadResponse reply = await(
+                loadIds.isEmpty()
+                        ? admin.loads().sendPublish(apps)
+                        : admin.loads().sendPublish(apps, loadIds));
         return new Approval(
                 reply.getLoads().stream()
                         .map(load -> new OperationId(load.getAppName(), load.getAppId(), load.getLoadId()))
@@ -110,7 +112,7 @@ public final class OperationTracker {
     }
 
     public OperationId startRollback(String app, long generation, boolean keepsWrites) {
-        StartBulkLoadResponse reply = await(admin.sendRollback(app, generation, keepsWrites));
+        StartBulkLoadResponse reply = await(admin.loads().sendRollback(app, generation, keepsWrites));
         return new OperationId(app, reply.getAppId(), reply.getLoadId());
     }
 
@@ -126,7 +128,7 @@ public final class OperationTracker {
     }
 
     public OperationId startCompaction(String app, CompactionOptions options) {
-        StartManualCompactResponse reply = await(admin.sendCompaction(app, options));
+        StartManualCompactResponse reply = await(admin.apps().sendCompaction(app, options));
         return new OperationId(app, reply.getAppId(), reply.getTriggerTime());
     }
 
@@ -138,7 +140,7 @@ public final class OperationTracker {
             if (followed.appId != 0) {
                 request.setAppId(followed.appId).setLoadId(followed.id);
             }
-            QueryBulkLoadResponse reply = await(admin.query(request));
+            QueryBulkLoadResponse reply = await(admin.loads().query(request));
             if (reply.isSetAppId() && !followed.accept(reply.getAppId(), reply.getLoadId())) {
                 throw followed.unknown(reply.isSetLoadId() ? "a newer load has replaced it" : "it was cleared");
             }
@@ -152,7 +154,7 @@ public final class OperationTracker {
         return () -> {
             QueryManualCompactRequest request = new QueryManualCompactRequest(compaction.app());
             Optional<QueryManualCompactResponse> latest =
-                    await(admin.query(followed.appId == 0 ? request : request.setAppId(followed.appId)));
+                    await(admin.apps().query(followed.appId == 0 ? request : request.setAppId(followed.appId)));
             if (latest.isEmpty() && followed.id != 0) {
                 throw followed.unknown("its env manual_compact.once.trigger_time was deleted");
             }
