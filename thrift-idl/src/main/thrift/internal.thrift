@@ -155,16 +155,16 @@ struct PartitionLoadReport {
 }
 
 // The phase of a member that writes its partition for an app checkpoint. Complete state, not a delta.
-enum SavePhase {
+enum CheckpointPhase {
     WAITING = 0,                     // for its turn on the node
     WRITING = 1,
     WRITTEN = 2,                     // all files are in the store
     FAILED = 3
 }
 
-struct SaveReport {
+struct CheckpointReport {
     1: i64 epoch;                    // of the checkpoint
-    2: required SavePhase phase;
+    2: required CheckpointPhase phase;
     3: i64 rowsDone;
     4: i64 rowsTotal;                // estimated by the engine
     5: i64 bytesDone;                // of keys and values
@@ -210,7 +210,7 @@ struct ReplicaReport {
     13: optional i64 handedOver;                         // the sequence of the handover directive, once the primary has stopped serving
     14: optional i64 compactedFor;                       // the manual_compact.once.trigger_time of its last finished compaction
     15: optional bool serving;                           // from a primary: whether it serves clients; absent: true
-    16: optional SaveReport save;                        // while its directive has a checkpoint order
+    16: optional CheckpointReport checkpoint;            // while its directive has a checkpoint order
     17: optional i64 epoch;                              // the last epoch marked on this replica; absent or 0: none
     18: optional i64 lastPreparedBallot;                 // as in ReplicaOnDisk
     19: optional bool wantsNewBallot;                    // with ERROR, from a primary that could not be created: the cause is resolved
@@ -320,7 +320,7 @@ struct LoadedSet {
 }
 
 // The receiving member writes the current rows of its partition into the file set <root>/<epoch>/<app> of a checkpoint.
-struct SaveOrder {
+struct CheckpointOrder {
     1: i64 epoch;
     2: required string providerName;         // a [block_service.<name>] section
     3: required string root;
@@ -347,7 +347,7 @@ struct PartitionDirective {
     10: optional i64 sequence;                           // orders the directives of one ballot; an older directive is ignored
     11: optional bool handOver;                          // the primary is to stop serving, and to report the sequence when it has
     12: list<i64> signatures;                            // one per learner, in the same order; changes each time a node becomes a learner
-    13: optional SaveOrder save;                         // to the member that writes its rows for a checkpoint of the app
+    13: optional CheckpointOrder checkpoint;             // to the member that writes its rows for a checkpoint of the app
 }
 
 struct Directives {

@@ -177,11 +177,11 @@ public record LoadStatus(
 
     private static Details detailsOf(LoadDetails details) {
         Optional<Transfer> transfer = Optional.ofNullable(details.getTransfer())
-                .map(said -> new Transfer(
-                        said.getBytesDone(),
-                        said.getBytesTotal(),
-                        said.getBytesPerSecond(),
-                        said.isSetSecondsLeft() ? said.getSecondsLeft() : -1));
+                .map(wire -> new Transfer(
+                        wire.getBytesDone(),
+                        wire.getBytesTotal(),
+                        wire.getBytesPerSecond(),
+                        wire.isSetSecondsLeft() ? wire.getSecondsLeft() : -1));
         return new Details(
                 transfer,
                 new TreeMap<>(details.getWaiting()),

@@ -55,17 +55,13 @@ final class EventLog implements StateListener {
                 }
             });
         }
-        for (CheckpointRun save : after.checkpointRuns()) {
-            CheckpointRun old = before.findCheckpointRun(save.appId())
-                    .filter(known -> known.epoch() == save.epoch())
+        for (CheckpointRun run : after.checkpointRuns()) {
+            CheckpointRun old = before.findCheckpointRun(run.appId())
+                    .filter(known -> known.epoch() == run.epoch())
                     .orElse(null);
-            if (!save.equals(old)) {
+            if (!run.equals(old)) {
                 logEvent(
-                        "checkpoint " + save.epoch(),
-                        after,
-                        save.appId(),
-                        describeTransition(old, save),
-                        save.hasFailed());
+                        "checkpoint " + run.epoch(), after, run.appId(), describeTransition(old, run), run.hasFailed());
             }
         }
     }
@@ -116,15 +112,15 @@ final class EventLog implements StateListener {
         return "";
     }
 
-    private static String describeTransition(@Nullable CheckpointRun old, CheckpointRun save) {
+    private static String describeTransition(@Nullable CheckpointRun old, CheckpointRun run) {
         if (old == null) {
-            return "started: writing to " + save.place();
+            return "started: writing to " + run.place();
         }
-        if (save.isUnderWay()) {
-            return save.isPaused() ? "paused" : "resumed";
+        if (run.isUnderWay()) {
+            return run.isPaused() ? "paused" : "resumed";
         }
-        return save.isComplete()
-                ? "is complete: " + save.rows() + " rows, " + save.bytes() + " bytes"
-                : "did not complete: " + save.reason();
+        return run.isComplete()
+                ? "is complete: " + run.rows() + " rows, " + run.bytes() + " bytes"
+                : "did not complete: " + run.reason();
     }
 }

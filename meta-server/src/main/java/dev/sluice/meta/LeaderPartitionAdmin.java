@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 record LeaderPartitionAdmin(
         NodeRegistry registry,
         PrimaryReadiness primaries,
-        GuardianDriver keeper,
+        GuardianDriver guardianDriver,
         MassFailureFreeze freeze,
         AwaitedNodes awaited)
         implements PartitionAdmin {
@@ -40,17 +40,17 @@ record LeaderPartitionAdmin(
 
     @Override
     public Map<Gpid, Move> moves() {
-        return keeper.moves();
+        return guardianDriver.moves();
     }
 
     @Override
     public int misplacedPartitions() {
-        return keeper.misplacedPartitions();
+        return guardianDriver.misplacedPartitions();
     }
 
     @Override
     public boolean startMove(Gpid gpid, Move move) {
-        return keeper.startMove(gpid, move);
+        return guardianDriver.startMove(gpid, move);
     }
 
     @Override

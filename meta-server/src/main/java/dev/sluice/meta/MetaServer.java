@@ -192,7 +192,8 @@ public final class MetaServer implements AutoCloseable {
         entry = entering;
         MemberCommands.register(
                 remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, repairing, owner::state);
-        MetaMetrics.register(metrics, loop, owner, wired.registry(), wired.care(), wired.restart(), wired.ages());
+        MetaMetrics.register(
+                metrics, loop, owner, wired.registry(), wired.partitionAdmin(), wired.restart(), wired.ages());
         metrics.gauge(
                 "damaged_checkpoints",
                 "App checkpoints that this leader found corrupt and that still exist.",

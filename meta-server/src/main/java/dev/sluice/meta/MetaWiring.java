@@ -107,16 +107,16 @@ import org.slf4j.LoggerFactory;
  * @param retention deletes expired app checkpoints
  * @param ages the age of each app's newest checkpoint
  * @param registry tracks the replica servers
- * @param care the status of partitions
+ * @param partitionAdmin the status of partitions
  * @param restart estimates what a restart of this server would have to read
  */
 public record MetaWiring(
         LoadDriver loads,
-        CheckpointDriver saves,
+        CheckpointDriver checkpoints,
         RetentionDriver retention,
         CheckpointAges ages,
         NodeRegistry registry,
-        PartitionAdmin care,
+        PartitionAdmin partitionAdmin,
         RestartEstimate restart)
         implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetaWiring.class);
@@ -174,9 +174,10 @@ public record MetaWiring(
                 new NodesFrom(nodes::get, epochs::get, world.rpc()),
                 faults,
                 loadOptions);
-        CheckpointDriver saves = new CheckpointDriver(
+        CheckpointDriver checkpoints = new CheckpointDriver(
                 owner, loop, world.stores(), world.storeThreads(), new NodesFrom(nodes::get, epochs::get, world.rpc()));
-        NodeRegistry registry = new NodeRegistry(loop, owner, nodeOptions, loads::findDirective, saves::findOrder);
+        NodeRegistry registry =
+                new NodeRegistry(loop, owner, nodeOptions, loads::findDirective, checkpoints::findOrder);
         nodes.set(registry);
         EpochDriver epochDriver = new EpochDriver(owner, loop, registry::send);
         epochs.set(epochDriver);
@@ -184,7 +185,7 @@ public record MetaWiring(
         MassFailureFreeze freeze =
                 new MassFailureFreeze(registry::livenessByNode, () -> config.get(MetaOptions.LIVE_PERCENT_MIN));
         IgnoredApps ignoredApps = new IgnoredApps();
-        GuardianDriver keeper = new GuardianDriver(
+        GuardianDriver guardianDriver = new GuardianDriver(
                 loop,
                 owner,
                 registry,
@@ -199,10 +200,10 @@ public record MetaWiring(
         registry.addListener(primaries);
         registry.addListener(errors);
         registry.addListener(new LoadReportsFrom(loads));
-        registry.addListener(saves);
+        registry.addListener(checkpoints);
         registry.addListener(epochDriver);
         registry.addListener(keptEpochs);
-        registry.addListener(keeper);
+        registry.addListener(guardianDriver);
         owner.addListener(faults);
         NodeDiskCollector survey = null;
         if (config.get(MetaOptions.RECOVER)) {
@@ -215,7 +216,7 @@ public record MetaWiring(
         owner.addListener(errors);
         owner.addListener(registry);
         owner.addListener(loads);
-        owner.addListener(saves);
+        owner.addListener(checkpoints);
         owner.addListener(epochDriver);
         owner.addListener(keptEpochs);
         owner.addListener(new ScheduleDriver(owner, loop));
@@ -225,7 +226,7 @@ public record MetaWiring(
         owner.addListener(retention);
         CheckpointAges ages = new CheckpointAges(owner, loop);
         owner.addListener(new RestoredApps(owner, loop));
-        owner.addListener(keeper);
+        owner.addListener(guardianDriver);
         Supplier<List<HostPort>> others = () -> world.servers().get().stream()
                 .filter(server -> !server.equals(world.self()))
                 .toList();
@@ -244,43 +245,47 @@ public record MetaWiring(
         AwaitedNodes awaited = new AwaitedNodes(loop, registry, nodeOptions);
         registry.addListener(awaited);
         owner.addListener(awaited);
-        LeaderPartitionAdmin care = new LeaderPartitionAdmin(registry, primaries, keeper, freeze, awaited);
+        LeaderPartitionAdmin partitionAdmin =
+                new LeaderPartitionAdmin(registry, primaries, guardianDriver, freeze, awaited);
         faultPoints.registerCommand(world.commands(), "meta.fault-point");
         world.commands()
                 .register(
                         ReplicaErrors.NAME,
                         ReplicaErrors.HELP,
-                        arguments -> String.join("\n", errors.describe(isIncomplete(owner.state(), care, arguments))));
+                        arguments -> String.join(
+                                "\n", errors.describe(isIncomplete(owner.state(), partitionAdmin, arguments))));
         new ForgetNodeRemoteCommand(owner, registry).register(world.commands());
-        BalanceCommands.register(world.commands(), config, () -> keeper.moves().values(), ignoredApps);
+        BalanceCommands.register(
+                world.commands(), config, () -> guardianDriver.moves().values(), ignoredApps);
         new AdminHandlers(
                         owner,
                         () -> liveNodes(registry),
                         config,
                         new MetaIdentity(
                                 world.self(), config.get(MetaOptions.CLUSTER_NAME), world.servers(), format::describe),
-                        care,
+                        partitionAdmin,
                         survey,
                         world.commands(),
                         world.commandExecutor())
                 .register(handlers);
         LeaderGate gate = new LeaderGate(owner, world.self(), handlers, survey != null);
         LoadHandlers loadHandlers =
-                new LoadHandlers(owner, loop, world.stores(), loads, loadOptions, keeper::keptUntilMs);
+                new LoadHandlers(owner, loop, world.stores(), loads, loadOptions, guardianDriver::keptUntilMs);
         loadHandlers.register(gate);
-        new PlacementHandlers(care, freeze, keptEpochs::findOnlyCopy, nodeOptions.minReplicaCount()).register(gate);
+        new PlacementHandlers(partitionAdmin, freeze, keptEpochs::findOnlyCopy, nodeOptions.minReplicaCount())
+                .register(gate);
         LiveNodes live = () -> liveNodes(registry);
         new LoadTargetHandler(
                         owner,
                         world.stores(),
                         world.storeThreads(),
                         config.get(MetaOptions.DEFAULT_ROOT),
-                        new AppCreation(live, config, care)::defaultReplicaCount,
+                        new AppCreation(live, config, partitionAdmin)::defaultReplicaCount,
                         () -> config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT),
                         live::aliveCount,
                         AppEnvs::findUnknownOrInvalid)
                 .register(gate);
-        new CheckpointHandlers(owner, world.stores(), world.storeThreads(), saves).register(gate);
+        new CheckpointHandlers(owner, world.stores(), world.storeThreads(), checkpoints).register(gate);
         new ScheduleHandlers(owner, world.stores(), world.storeThreads()).register(gate);
         new PolicyHandlers(owner, world.stores(), world.storeThreads(), LocalTimeZone.get()).register(gate);
         new DeleteCheckpointHandler(owner, retention, retentionThreads).register(gate);
@@ -294,13 +299,13 @@ public record MetaWiring(
                         world.stores(),
                         world.storeThreads(),
                         loadOptions,
-                        new AppCreation(() -> liveNodes(registry), config, care)::create,
+                        new AppCreation(() -> liveNodes(registry), config, partitionAdmin)::create,
                         loadHandlers::percents)
-                .register(gate, gate.delayedUntil(care::whenNodesRegistered));
+                .register(gate, gate.delayedUntil(partitionAdmin::whenNodesRegistered));
         // Admit servers that have not joined a cluster yet. The stream's own hello message is checked instead.
         handlers.onStream(
                 InternalRpcs.NODE_STREAM, RpcHandlers.Access.CLIENTS, (caller, stream) -> registry.accept(stream));
-        return new MetaWiring(loads, saves, retention, ages, registry, care, restart);
+        return new MetaWiring(loads, checkpoints, retention, ages, registry, partitionAdmin, restart);
     }
 
     private static RestartEstimate wireCheckpoints(
@@ -335,13 +340,13 @@ public record MetaWiring(
     @Override
     public void close() {
         loads.close();
-        saves.close();
+        checkpoints.close();
         retention.close();
     }
 
     /** Matches unreadable or under-replicated partitions of all apps, or of the app whose id is given. */
-    private static Predicate<Gpid> isIncomplete(MetaState state, PartitionAdmin care, List<String> appId) {
-        Predicate<Partition> isReadable = care.isReadable();
+    private static Predicate<Gpid> isIncomplete(MetaState state, PartitionAdmin partitionAdmin, List<String> appId) {
+        Predicate<Partition> isReadable = partitionAdmin.isReadable();
         return gpid -> {
             Partition partition = state.findPartition(gpid).orElse(null);
             App app = state.findApp(gpid.appId()).orElse(null);

@@ -85,7 +85,8 @@ public final class ReplicaOptions {
             .range(1, 100)
             .doc("Maximum number of RocksDB checkpoints that learners on this server download concurrently.");
 
-    public static final Option<Integer> SAVES_MAX = Options.integer("replication", "max_concurrent_checkpoint_count")
+    public static final Option<Integer> CHECKPOINTS_MAX = Options.integer(
+                    "replication", "max_concurrent_checkpoint_count")
             .defaultValue(2)
             .range(1, 100)
             .doc("Maximum number of partitions that this server uploads concurrently for app"

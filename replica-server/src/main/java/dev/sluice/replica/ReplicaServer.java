@@ -202,7 +202,7 @@ public final class ReplicaServer implements AutoCloseable {
                                 files, directory, LogOptions.DEFAULT, diskThreads.logs(directory)),
                         loads,
                         NodeCheckpoints.uploading(
-                                stores, throttle.budget(), clock, config.get(ReplicaOptions.SAVES_MAX), saving),
+                                stores, throttle.budget(), clock, config.get(ReplicaOptions.CHECKPOINTS_MAX), saving),
                         throttle,
                         diskThreads::maintenance,
                         diskThreads::publishes,

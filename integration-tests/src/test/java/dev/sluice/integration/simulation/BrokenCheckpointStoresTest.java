@@ -105,7 +105,8 @@ final class BrokenCheckpointStoresTest {
         run.runUntil(() -> run.outcome("broken").isPresent());
 
         assertThat(whileHanging.get()).contains(CheckpointOutcome.COMPLETE);
-        assertThat(hanging.get()).isBetween(1, run.cluster.nodes().size() * ReplicaOptions.SAVES_MAX.defaultValue());
+        assertThat(hanging.get())
+                .isBetween(1, run.cluster.nodes().size() * ReplicaOptions.CHECKPOINTS_MAX.defaultValue());
         assertThat(run.outcome("broken")).contains(CheckpointOutcome.COMPLETE);
     }
 

@@ -7,8 +7,8 @@ import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
-import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
-import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.ImageRecord.ImageAbandoned;
+import dev.sluice.meta.state.ImageRecord.ImageWritten;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
@@ -45,9 +45,9 @@ final class MetaDigestChecker {
             public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
                 requireSame(leader.applied().index(), after.digest(), member);
                 for (MetaRecord record : records) {
-                    if (record instanceof CheckpointMade image && made.add(image.task())) {
+                    if (record instanceof ImageWritten image && made.add(image.task())) {
                         world.count("images made");
-                    } else if (record instanceof CheckpointGivenUp task && givenUp.add(task.task())) {
+                    } else if (record instanceof ImageAbandoned task && givenUp.add(task.task())) {
                         world.count("images given up");
                     }
                 }

@@ -213,7 +213,8 @@ final class SimulatedNode {
                                 cluster.checkpointStores().of(address),
                                 throttle.budget(),
                                 process,
-                                new TransferSlots(ReplicaOptions.SAVES_MAX.defaultValue(), throttle.budget(), process),
+                                new TransferSlots(
+                                        ReplicaOptions.CHECKPOINTS_MAX.defaultValue(), throttle.budget(), process),
                                 cluster.checkpointStores().uploads().before(process.pool(chance, 100)),
                                 cluster.checkpointStores().sinks(machine, process)),
                         throttle,

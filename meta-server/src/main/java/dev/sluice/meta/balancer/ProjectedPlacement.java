@@ -79,15 +79,15 @@ final class ProjectedPlacement {
         List<HostPort> members = configuration.members();
         for (HostPort member : members) {
             NodeView node = known.get(member);
-            ReplicaView said = node == null || node.standing() != NodeLiveness.LIVE
+            ReplicaView reported = node == null || node.standing() != NodeLiveness.LIVE
                     ? null
                     : node.replicas().get(configuration.gpid());
             ReplicaView.Role role =
                     configuration.isPrimary(member) ? ReplicaView.Role.PRIMARY : ReplicaView.Role.SECONDARY;
-            if (said == null
-                    || said.role() != role
-                    || !said.ballot().equals(configuration.ballot())
-                    || !said.unreachable().isEmpty()) {
+            if (reported == null
+                    || reported.role() != role
+                    || !reported.ballot().equals(configuration.ballot())
+                    || !reported.unreachable().isEmpty()) {
                 return false;
             }
         }

@@ -18,14 +18,14 @@ import dev.sluice.meta.load.ReplicaServerAccess;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.ReportListener;
 import dev.sluice.meta.state.CheckpointRecord;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.admin.BackupItem;
+import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.ReplicaReport;
-import dev.sluice.wire.internal.SaveOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,14 +81,15 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     }
 
     /** The upload order for a node; empty unless the node is the partition's chosen writer. */
-    public Optional<SaveOrder> findOrder(Gpid gpid, HostPort node) {
+    public Optional<CheckpointOrder> findOrder(Gpid gpid, HostPort node) {
         int index = gpid.partitionIndex();
         return find(gpid.appId())
                 .filter(active -> node.equals(active.writers().partition(index).writer()))
                 .map(active -> {
                     CheckpointRun run = active.run();
                     int attempt = active.writers().partition(index).attempt();
-                    SaveOrder order = new SaveOrder(run.epoch(), run.provider(), run.root(), run.appName(), attempt);
+                    CheckpointOrder order =
+                            new CheckpointOrder(run.epoch(), run.provider(), run.root(), run.appName(), attempt);
                     if (Objects.requireNonNull(running.get(gpid.appId())).hasMarker) {
                         order.setMarked(active.mayMembersStart());
                     }
@@ -170,8 +171,10 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
         Gpid gpid = Wire.gpid(report.getGpid());
         Running known = running.get(gpid.appId());
         if (known != null
-                && report.isSetSave()
-                && known.checkpoint.writers().onReport(gpid.partitionIndex(), node, report.getSave(), loop.nowMs())) {
+                && report.isSetCheckpoint()
+                && known.checkpoint
+                        .writers()
+                        .onReport(gpid.partitionIndex(), node, report.getCheckpoint(), loop.nowMs())) {
             syncWithState(leader.state(), known);
         }
     }
@@ -259,7 +262,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
         var unused = leader.submit((state, wallMs) -> known.checkpoint.phase().equals(end) && isInProgress(state, run)
                         ? Decision.record(
                                 true,
-                                new SaveEnded(
+                                new CheckpointEnded(
                                         run.appId(),
                                         run.epoch(),
                                         Math.max(1, leader.clock().laterMs()),

@@ -19,8 +19,8 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRecord;
-import dev.sluice.meta.state.CheckpointRecord.SavePaused;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointPaused;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.BackupChangeResponse;
@@ -144,7 +144,7 @@ public final class CheckpointHandlers {
         } catch (SourceException e) {
             return Decision.reply(started(ErrorCode.ERR_INVALID_PARAMETERS, String.valueOf(e.getMessage())));
         }
-        CheckpointRun save = CheckpointRun.begun(
+        CheckpointRun run = CheckpointRun.begun(
                 app.id(),
                 epoch,
                 place.provider(),
@@ -154,7 +154,7 @@ public final class CheckpointHandlers {
                 wallMs);
         return Decision.record(
                 started(ErrorCode.ERR_OK, "").setBackupId(epoch).setAppId(app.id()),
-                new SaveStarted(request.isFull() ? save : CheckpointParents.choose(state, save)));
+                new CheckpointStarted(request.isFull() ? run : CheckpointParents.choose(state, run)));
     }
 
     /** The error if the cluster's format version does not support checkpoints yet. */
@@ -184,14 +184,14 @@ public final class CheckpointHandlers {
     }
 
     private QueryBackupStatusResponse query(MetaState state, QueryBackupStatusRequest request) {
-        CheckpointRun save = find(state, request.getAppName(), request.getAppId())
+        CheckpointRun run = find(state, request.getAppName(), request.getAppId())
                 .flatMap(app -> state.findCheckpointRun(app.id()))
                 .filter(found -> !request.isSetBackupId() || found.epoch() == request.getBackupId())
                 .orElse(null);
-        if (save == null) {
+        if (run == null) {
             return queried(ErrorCode.ERR_INVALID_PARAMETERS, "Backup not found, please check app_id or backup_id.");
         }
-        return queried(ErrorCode.ERR_OK, "").setBackupItems(List.of(driver.describe(state, save)));
+        return queried(ErrorCode.ERR_OK, "").setBackupItems(List.of(driver.describe(state, run)));
     }
 
     private static Optional<CheckpointRun> findInProgress(MetaState state, String appName) {
@@ -206,23 +206,23 @@ public final class CheckpointHandlers {
 
     private Command<CancelBackupAppResponse> cancel(CancelBackupAppRequest request) {
         return (state, wallMs) -> {
-            CheckpointRun save = findInProgress(state, request.getAppName()).orElse(null);
-            if (save == null) {
+            CheckpointRun run = findInProgress(state, request.getAppName()).orElse(null);
+            if (run == null) {
                 return Decision.reply(
                         canceled(ErrorCode.ERR_INACTIVE_STATE, noneInProgressMessage(request.getAppName())));
             }
-            Optional<String> refusal = driver.findRefusal(save, new RunEvent.CancelRequested());
+            Optional<String> refusal = driver.findRefusal(run, new RunEvent.CancelRequested());
             if (refusal.isPresent()) {
                 return Decision.reply(canceled(ErrorCode.ERR_INVALID_STATE, refusal.get()));
             }
-            return Decision.record(canceled(ErrorCode.ERR_OK, ""), CheckpointRecord.cancel(state, save, wallMs));
+            return Decision.record(canceled(ErrorCode.ERR_OK, ""), CheckpointRecord.cancel(state, run, wallMs));
         };
     }
 
     private Command<BackupChangeResponse> pause(PauseBackupAppRequest request) {
         return (state, wallMs) -> {
-            CheckpointRun save = findInProgress(state, request.getAppName()).orElse(null);
-            if (save == null) {
+            CheckpointRun run = findInProgress(state, request.getAppName()).orElse(null);
+            if (run == null) {
                 return Decision.reply(
                         changed(ErrorCode.ERR_INACTIVE_STATE, noneInProgressMessage(request.getAppName())));
             }
@@ -230,12 +230,12 @@ public final class CheckpointHandlers {
             if (tooOld.isPresent()) {
                 return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, tooOld.get()));
             }
-            Optional<String> refusal = driver.findRefusal(save, new RunEvent.PauseRequested());
+            Optional<String> refusal = driver.findRefusal(run, new RunEvent.PauseRequested());
             if (refusal.isPresent()) {
                 return Decision.reply(changed(ErrorCode.ERR_INVALID_STATE, refusal.get()));
             }
             return Decision.record(
-                    changed(ErrorCode.ERR_OK, ""), new SavePaused(save.appId(), save.epoch(), !request.isGoesOn()));
+                    changed(ErrorCode.ERR_OK, ""), new CheckpointPaused(run.appId(), run.epoch(), !request.isGoesOn()));
         };
     }
 }

@@ -8,8 +8,8 @@ import dev.sluice.meta.state.CheckpointRecord;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.LoadedSet;
-import dev.sluice.wire.internal.SaveOrder;
 import java.util.Optional;
 
 /**
@@ -22,26 +22,24 @@ final class CheckpointParents {
 
     /** Makes a new run incremental if it has a suitable parent. */
     static CheckpointRun choose(MetaState state, CheckpointRun begun) {
-        CheckpointRun save = begun.onTopOf(state.checkpointsOf(begun.appId()));
-        if (save.parentEpoch() != 0 || state.format() < CheckpointRecord.REMEMBERED_SINCE) {
-            return save;
+        CheckpointRun run = begun.onTopOf(state.checkpointsOf(begun.appId()));
+        if (run.parentEpoch() != 0 || state.format() < CheckpointRecord.REMEMBERED_SINCE) {
+            return run;
         }
-        return findLoad(state, save)
-                .map(load -> save.onTopOfLoad(load.loadId()))
-                .orElse(save);
+        return findLoad(state, run).map(load -> run.onTopOfLoad(load.loadId())).orElse(run);
     }
 
     /** Adds the parents to a partition's order, and sets whether tombstones are written. */
-    static SaveOrder addTo(SaveOrder order, MetaState state, CheckpointRun save, int partitionIndex) {
-        if (state.format() >= Tombstone.SINCE_FORMAT && allowsBehind(state, save)) {
+    static CheckpointOrder addTo(CheckpointOrder order, MetaState state, CheckpointRun run, int partitionIndex) {
+        if (state.format() >= Tombstone.SINCE_FORMAT && allowsBehind(state, run)) {
             order.setWithTombstones(true);
         }
-        if (save.parentEpoch() == 0) {
+        if (run.parentEpoch() == 0) {
             return order;
         }
-        AppLoad load = findLoad(state, save).orElse(null);
-        if (load == null || load.loadId() != save.parentEpoch()) {
-            order.setParentEpoch(save.parentEpoch());
+        AppLoad load = findLoad(state, run).orElse(null);
+        if (load == null || load.loadId() != run.parentEpoch()) {
+            order.setParentEpoch(run.parentEpoch());
         }
         if (load != null) {
             LoadSource set = load.plan().source();
@@ -53,26 +51,26 @@ final class CheckpointParents {
         return order;
     }
 
-    private static boolean allowsBehind(MetaState state, CheckpointRun save) {
-        return state.findApp(save.appId())
+    private static boolean allowsBehind(MetaState state, CheckpointRun run) {
+        return state.findApp(run.appId())
                 .filter(app -> Boolean.parseBoolean(app.envs().get("rocksdb.allow_ingest_behind")))
                 .isPresent();
     }
 
     /** Requires the full checks, since an unchecked set may have rows that a restore would reject. */
-    private static Optional<AppLoad> findLoad(MetaState state, CheckpointRun save) {
+    private static Optional<AppLoad> findLoad(MetaState state, CheckpointRun run) {
         return state.loads()
-                .find(save.appId())
+                .find(run.appId())
                 .filter(load ->
-                        load.loadId() >= save.parentEpoch() && load.phase().status() == BulkLoadStatus.BLS_SUCCEED)
+                        load.loadId() >= run.parentEpoch() && load.phase().status() == BulkLoadStatus.BLS_SUCCEED)
                 .filter(load -> !load.plan().isRollback() && load.plan().hasFullChecks())
-                .filter(load -> load.plan().source().provider().equals(save.provider()));
+                .filter(load -> load.plan().source().provider().equals(run.provider()));
     }
 
     /** The epoch of the parent checkpoint; 0 if there is no parent or the parent is a load. */
-    static long checkpointOf(MetaState state, CheckpointRun save) {
+    static long checkpointOf(MetaState state, CheckpointRun run) {
         boolean isCheckpoint =
-                state.checkpointsOf(save.appId()).made().stream().anyMatch(made -> made.epoch() == save.parentEpoch());
-        return isCheckpoint ? save.parentEpoch() : 0;
+                state.checkpointsOf(run.appId()).made().stream().anyMatch(made -> made.epoch() == run.parentEpoch());
+        return isCheckpoint ? run.parentEpoch() : 0;
     }
 }

@@ -8,8 +8,8 @@ import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPartition;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -22,23 +22,23 @@ final class CheckpointView {
     private CheckpointView() {}
 
     /** The journaled status of a run. */
-    static BackupItem of(MetaState state, CheckpointRun save) {
+    static BackupItem of(MetaState state, CheckpointRun run) {
         return new BackupItem()
-                .setBackupId(save.epoch())
-                .setAppName(state.requireApp(save.appId()).name())
-                .setAppId(save.appId())
-                .setProviderType(save.provider())
-                .setBackupPath(save.root())
-                .setStartTimeMs(save.startedAtMs())
-                .setEndTimeMs(save.endedAtMs())
+                .setBackupId(run.epoch())
+                .setAppName(state.requireApp(run.appId()).name())
+                .setAppId(run.appId())
+                .setProviderType(run.provider())
+                .setBackupPath(run.root())
+                .setStartTimeMs(run.startedAtMs())
+                .setEndTimeMs(run.endedAtMs())
                 // Pegasus and older clients know a canceled checkpoint as a failed one with this message.
-                .setIsBackupFailed(!save.isUnderWay() && !save.isComplete())
-                .setMessage(save.reason())
-                .setCanceled(save.outcome().equals(Optional.of(CheckpointOutcome.CANCELED)))
-                .setPlace(save.place())
-                .setRows(save.rows())
-                .setBytes(save.bytes())
-                .setPaused(save.isPaused());
+                .setIsBackupFailed(!run.isUnderWay() && !run.isComplete())
+                .setMessage(run.reason())
+                .setCanceled(run.outcome().equals(Optional.of(CheckpointOutcome.CANCELED)))
+                .setPlace(run.place())
+                .setRows(run.rows())
+                .setBytes(run.bytes())
+                .setPaused(run.isPaused());
     }
 
     /** Adds the progress that the writers report. */
@@ -48,9 +48,9 @@ final class CheckpointView {
                 .map(partition -> describe(active, partition, nowMs))
                 .toList();
         item.setPartitions(partitions)
-                .setRows(writers.sum(SaveReport::getRowsDone))
+                .setRows(writers.sum(CheckpointReport::getRowsDone))
                 .setRowsTotal(writers.sum(report -> Math.max(report.getRowsDone(), report.getRowsTotal())))
-                .setBytes(writers.sum(SaveReport::getBytesDone))
+                .setBytes(writers.sum(CheckpointReport::getBytesDone))
                 .setBytesPerSecond(writers.bytesPerSecond());
         writers.secondsLeft().ifPresent(item::setSecondsLeft);
         return item;
@@ -59,7 +59,7 @@ final class CheckpointView {
     private static BackupPartition describe(ActiveCheckpoint active, Writers.Partition partition, long nowMs) {
         BackupPartition described = new BackupPartition().setMessage(partition.failure());
         HostPort writer = partition.writer();
-        SaveReport last = partition.last();
+        CheckpointReport last = partition.last();
         if (writer == null) {
             return described.setState("no member lives").setWaitsFor("a live member");
         }
@@ -85,11 +85,11 @@ final class CheckpointView {
                 .setWaitsFor(waitsFor(writer, last, nowMs - partition.lastProgressAtMs()));
     }
 
-    private static String waitsFor(HostPort writer, SaveReport last, long stoodMs) {
-        if (last.getPhase() == SavePhase.WAITING) {
+    private static String waitsFor(HostPort writer, CheckpointReport last, long stoodMs) {
+        if (last.getPhase() == CheckpointPhase.WAITING) {
             return "a free slot on " + writer + " (max_concurrent_checkpoint_count)";
         }
-        if (last.getPhase() != SavePhase.WRITING) {
+        if (last.getPhase() != CheckpointPhase.WRITING) {
             return "";
         }
         if (stoodMs > SLOW_MS) {

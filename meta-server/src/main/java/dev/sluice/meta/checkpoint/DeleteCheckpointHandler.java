@@ -8,7 +8,7 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Checkpoint;
-import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointsMarkedForDeletion;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.BackupChangeResponse;
 import dev.sluice.wire.admin.DeleteBackupRequest;
@@ -74,7 +74,7 @@ public final class DeleteCheckpointHandler {
         return isWholeOneThere
                 ? Decision.record(
                         CheckpointHandlers.changed(ErrorCode.ERR_OK, ""),
-                        new SavesGivenUp(appId, List.of(request.getEpoch())))
+                        new CheckpointsMarkedForDeletion(appId, List.of(request.getEpoch())))
                 : Decision.reply(isNewest(request));
     }
 

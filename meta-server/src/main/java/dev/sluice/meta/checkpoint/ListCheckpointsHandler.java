@@ -134,9 +134,9 @@ public final class ListCheckpointsHandler {
     private static List<Where> locationsOf(MetaState state, int appId) {
         Map<Place, Set<String>> places = new LinkedHashMap<>();
         state.findCheckpointRun(appId)
-                .ifPresent(save -> places.computeIfAbsent(
-                                new Place(save.provider(), save.root()), place -> new TreeSet<>())
-                        .add(save.appName()));
+                .ifPresent(
+                        run -> places.computeIfAbsent(new Place(run.provider(), run.root()), place -> new TreeSet<>())
+                                .add(run.appName()));
         for (Checkpoint made : state.checkpointsOf(appId).made()) {
             places.computeIfAbsent(new Place(made.provider(), made.root()), place -> new TreeSet<>())
                     .add(made.appName());
@@ -203,8 +203,8 @@ public final class ListCheckpointsHandler {
             return listed.setMessage("is being deleted");
         }
         if (!entry.isComplete()) {
-            boolean isBeingWritten = state.checkpointRuns().stream()
-                    .anyMatch(save -> save.isUnderWay() && save.epoch() == entry.epoch());
+            boolean isBeingWritten =
+                    state.checkpointRuns().stream().anyMatch(run -> run.isUnderWay() && run.epoch() == entry.epoch());
             return listed.setMessage(isBeingWritten ? "is being written" : "was not completed");
         }
         Optional<String> damage = retention.findDamage(entry.epoch());

@@ -71,8 +71,8 @@ final class Retention {
     /** Describes a checkpoint or load that is reading the checkpoint; empty if it is not in use. */
     static Optional<String> findUse(MetaState state, Checkpoint checkpoint) {
         Optional<String> next = state.checkpointRuns().stream()
-                .filter(save -> save.isUnderWay() && save.parentEpoch() == checkpoint.epoch())
-                .map(save -> "checkpoint " + save.epoch() + " is reusing files of this checkpoint")
+                .filter(run -> run.isUnderWay() && run.parentEpoch() == checkpoint.epoch())
+                .map(run -> "checkpoint " + run.epoch() + " is reusing files of this checkpoint")
                 .findFirst();
         return next.isPresent() ? next : findReader(state, checkpoint);
     }

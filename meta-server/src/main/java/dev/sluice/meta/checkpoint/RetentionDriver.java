@@ -14,8 +14,8 @@ import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.CheckpointRecord;
-import dev.sluice.meta.state.CheckpointRecord.SavesDeleted;
-import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointsDeleted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointsMarkedForDeletion;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
@@ -139,7 +139,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
         return state.checkpointsOf(appId).made().stream()
                 .filter(made -> (made.damage() != null) != damage.containsKey(made.epoch()))
                 .<MetaRecord>map(
-                        made -> new CheckpointRecord.SaveVerified(appId, made.epoch(), damage.get(made.epoch())))
+                        made -> new CheckpointRecord.CheckpointVerified(appId, made.epoch(), damage.get(made.epoch())))
                 .toList();
     }
 
@@ -215,14 +215,16 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
                     .map(Checkpoint::epoch)
                     .filter(epoch -> epoch < wholeEpoch)
                     .toList();
-            return epochs.isEmpty() ? Decision.reply(epochs) : Decision.record(epochs, new SavesGivenUp(appId, epochs));
+            return epochs.isEmpty()
+                    ? Decision.reply(epochs)
+                    : Decision.record(epochs, new CheckpointsMarkedForDeletion(appId, epochs));
         });
     }
 
     private void delete(int appId, Checkpoint checkpoint) throws IOException, SourceException {
         files.delete(checkpoint);
         List<Long> epochs = List.of(checkpoint.epoch());
-        submit(appId, (state, wallMs) -> Decision.record(epochs, new SavesDeleted(appId, epochs)));
+        submit(appId, (state, wallMs) -> Decision.record(epochs, new CheckpointsDeleted(appId, epochs)));
     }
 
     private void submit(int appId, Command<List<Long>> command) {

@@ -6,7 +6,7 @@ import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
 import dev.sluice.meta.state.AppCheckpoints;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.MetaState;
 import java.time.DateTimeException;
 import java.util.HashSet;
@@ -77,7 +77,7 @@ public final class ScheduleDriver implements StateListener {
         // Decide again inside the command, since another start may be in flight.
         Command<Boolean> command = (state, wallMs) -> ScheduleRules.next(
                         state, appId, leader.clock().laterMs())
-                .map(save -> Decision.record(true, new SaveStarted(save)))
+                .map(run -> Decision.record(true, new CheckpointStarted(run)))
                 .orElseGet(() -> Decision.reply(false));
         var unused = leader.submit(command).whenComplete((hasBegun, refused) -> {
             if (refused != null) {

@@ -44,7 +44,7 @@ final class ScheduleRules {
         long epoch = state.loads().nextTick(wallMs);
         String name = AppNames.directoryName(app.name(), schedule.place());
         String below = CheckpointDirectory.location("", epoch, name).directory();
-        CheckpointRun save = CheckpointRun.begun(
+        CheckpointRun run = CheckpointRun.begun(
                 appId,
                 epoch,
                 schedule.provider(),
@@ -59,7 +59,7 @@ final class ScheduleRules {
                 .orElse(0);
         return Optional.of(
                 schedule.wantsFull(previousMs, wallMs)
-                        ? save.scheduled()
-                        : CheckpointParents.choose(state, save.scheduled()));
+                        ? run.scheduled()
+                        : CheckpointParents.choose(state, run.scheduled()));
     }
 }

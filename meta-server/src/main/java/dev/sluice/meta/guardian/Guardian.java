@@ -163,7 +163,7 @@ public final class Guardian {
                 }
             }
             return findPrimaryReport(primary, partition)
-                    .filter(said -> !said.unreachable().isEmpty())
+                    .filter(reported -> !reported.unreachable().isEmpty())
                     .isEmpty();
         }
 
@@ -204,9 +204,9 @@ public final class Guardian {
 
         private void maintain(App app, Partition partition, List<HostPort> learners) {
             HostPort primary = partition.configuration().members().get(0);
-            Optional<ReplicaView> said = findPrimaryReport(primary, partition);
+            Optional<ReplicaView> reported = findPrimaryReport(primary, partition);
             Move move = wishes.moves().get(partition.gpid());
-            List<HostPort> leaving = secondariesToRemove(app, partition, said, move);
+            List<HostPort> leaving = secondariesToRemove(app, partition, reported, move);
             if (!leaving.isEmpty()) {
                 configurations.add(partition.configuration().without(leaving));
                 return;
@@ -218,7 +218,7 @@ public final class Guardian {
                             state,
                             partition,
                             view,
-                            said,
+                            reported,
                             wishes.asked().getOrDefault(partition.gpid(), 0L),
                             app.maxReplicaCount());
             HostPort extra = move != null && stride != null && stride.kind() == MoveStep.Kind.LEARN ? move.add() : null;
@@ -229,7 +229,8 @@ public final class Guardian {
                             && view.isLive(node)
                             && !state.isDraining(node)
                             && !partition.configuration().hasMember(node)
-                            && said.map(replica -> replica.caughtUpLearners().get(node))
+                            && reported.map(replica ->
+                                            replica.caughtUpLearners().get(node))
                                     .filter(signature -> wishes.isSigned(partition.gpid(), node, signature))
                                     .isPresent()
                             && admission.admits(state, partition.gpid(), node, view))
@@ -276,12 +277,12 @@ public final class Guardian {
         }
 
         private List<HostPort> secondariesToRemove(
-                App app, Partition partition, Optional<ReplicaView> said, @Nullable Move move) {
+                App app, Partition partition, Optional<ReplicaView> reported, @Nullable Move move) {
             List<HostPort> leaving = new ArrayList<>();
             for (HostPort node : partition.secondaries()) {
                 if (isGone(node, partition)
                         || isFailed(node, partition)
-                        || said.map(replica -> replica.unreachable().contains(node))
+                        || reported.map(replica -> replica.unreachable().contains(node))
                                 .orElse(false)) {
                     leaving.add(node);
                 }
@@ -426,7 +427,7 @@ public final class Guardian {
             HostPort primary = partition.primary();
             return primary != null
                     && findPrimaryReport(primary, partition)
-                            .filter(said -> said.unreachable().contains(node))
+                            .filter(reported -> reported.unreachable().contains(node))
                             .isPresent();
         }
 

@@ -26,7 +26,7 @@ record MoveStep(Kind kind, String why) {
     }
 
     /**
-     * @param said the primary's report under the current ballot, if any
+     * @param reported the primary's report under the current ballot, if any
      * @param asked the sequence number of the pending handover request; 0 if there is none
      * @param full the partition's target replica count
      */
@@ -35,7 +35,7 @@ record MoveStep(Kind kind, String why) {
             MetaState state,
             Partition partition,
             ClusterView view,
-            Optional<ReplicaView> said,
+            Optional<ReplicaView> reported,
             long asked,
             int full) {
         Configuration now = partition.configuration();
@@ -60,7 +60,7 @@ record MoveStep(Kind kind, String why) {
                 return failed(primary + " cannot become primary");
             }
             boolean confirmed = asked != 0
-                    && said.filter(replica -> replica.handedOver() == asked).isPresent();
+                    && reported.filter(replica -> replica.handedOver() == asked).isPresent();
             return of(confirmed ? Kind.SWITCH : Kind.HAND_OVER);
         }
         HostPort remove = move.remove();
@@ -78,7 +78,7 @@ record MoveStep(Kind kind, String why) {
             return of(Kind.DONE);
         }
         boolean othersAreLive = Topology.without(now.members(), remove).stream().allMatch(view::isLive);
-        return of(said.isPresent() && othersAreLive ? Kind.LEAVE : Kind.WAIT);
+        return of(reported.isPresent() && othersAreLive ? Kind.LEAVE : Kind.WAIT);
     }
 
     private static MoveStep of(Kind kind) {

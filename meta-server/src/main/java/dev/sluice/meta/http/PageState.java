@@ -92,7 +92,7 @@ final class PageState {
                 });
                 apps.add(fields);
                 now.loads().find(app.id()).ifPresent(load -> work.add(describe(app, load)));
-                now.findCheckpointRun(app.id()).ifPresent(save -> work.add(describe(app, save)));
+                now.findCheckpointRun(app.id()).ifPresent(run -> work.add(describe(app, run)));
             }
         }
         QueryPlacementResponse placement = call(AdminRpcs.QUERY_PLACEMENT, new QueryPlacementRequest());
@@ -200,13 +200,13 @@ final class PageState {
         return fields;
     }
 
-    private Map<String, Object> describe(App app, CheckpointRun save) {
+    private Map<String, Object> describe(App app, CheckpointRun run) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("kind", "checkpoint");
-        fields.put("id", save.epoch());
+        fields.put("id", run.epoch());
         fields.put("app", app.name());
-        fields.put("startedMs", save.startedAtMs());
-        fields.put("from", save.place());
+        fields.put("startedMs", run.startedAtMs());
+        fields.put("from", run.place());
         List<BackupItem> items = call(AdminRpcs.QUERY_BACKUP_STATUS, new QueryBackupStatusRequest().setAppId(app.id()))
                 .getBackupItems();
         if (items != null && !items.isEmpty()) {

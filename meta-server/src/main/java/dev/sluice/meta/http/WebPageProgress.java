@@ -151,31 +151,31 @@ final class WebPageProgress {
         return state.isSetIsCleanedUp() ? (state.isIsCleanedUp() ? 100 : 0) : state.getDownloadProgress();
     }
 
-    static Map<String, Object> of(BackupItem save) {
+    static Map<String, Object> of(BackupItem item) {
         Map<String, Object> fields = new LinkedHashMap<>();
-        boolean running = save.getEndTimeMs() == 0;
-        boolean paused = save.isPaused();
-        String message = save.getMessage() == null ? "" : save.getMessage();
+        boolean running = item.getEndTimeMs() == 0;
+        boolean paused = item.isPaused();
+        String message = item.getMessage() == null ? "" : item.getMessage();
         fields.put("running", running);
-        boolean failed = save.isIsBackupFailed() && !save.isCanceled();
-        String result = failed ? "failed" : save.isIsBackupFailed() ? "canceled" : "succeeded";
+        boolean failed = item.isIsBackupFailed() && !item.isCanceled();
+        String result = failed ? "failed" : item.isIsBackupFailed() ? "canceled" : "succeeded";
         fields.put("state", running ? (paused ? "paused" : "writing") : result);
         fields.put("failed", failed);
-        fields.put("endedMs", save.getEndTimeMs());
-        fields.put("percent", percent(save.getRows(), save.getRowsTotal()));
-        fields.put("rows", save.getRows());
+        fields.put("endedMs", item.getEndTimeMs());
+        fields.put("percent", percent(item.getRows(), item.getRowsTotal()));
+        fields.put("rows", item.getRows());
         fields.put("message", message);
         fields.put("actions", running ? List.of(paused ? "resume" : "pause", "cancel") : List.of());
         if (running) {
             addTransfer(
                     fields,
-                    save.getBytes(),
+                    item.getBytes(),
                     0,
-                    save.getBytesPerSecond(),
-                    save.isSetSecondsLeft() ? save.getSecondsLeft() : null);
+                    item.getBytesPerSecond(),
+                    item.isSetSecondsLeft() ? item.getSecondsLeft() : null);
         }
         List<Part> parts = new ArrayList<>();
-        List<BackupPartition> partitions = save.getPartitions() == null ? List.of() : save.getPartitions();
+        List<BackupPartition> partitions = item.getPartitions() == null ? List.of() : item.getPartitions();
         for (int index = 0; running && index < partitions.size(); index++) {
             BackupPartition partition = partitions.get(index);
             boolean done = partition.getState().equals("done");

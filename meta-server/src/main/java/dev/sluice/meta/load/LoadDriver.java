@@ -109,21 +109,21 @@ public final class LoadDriver implements StateListener, AutoCloseable {
 
     /** Handles a replica report from a registered node. */
     public void onReport(HostPort node, ReplicaReport report) {
-        PartitionLoadReport said = report.getLoad();
+        PartitionLoadReport loadReport = report.getLoad();
         Gpid gpid = Wire.gpid(report.getGpid());
         if (report.isSetHistorySinceMs()) {
             historyReach.onReport(leader.state(), gpid.appId(), report.getHistorySinceMs());
         }
         AppLoad load = leader.state().loads().find(gpid.appId()).orElse(null);
         Partition partition = leader.state().findPartition(gpid).orElse(null);
-        if (!decisions.isLeading() || said == null || load == null || partition == null) {
+        if (!decisions.isLeading() || loadReport == null || load == null || partition == null) {
             return;
         }
         Ballot ballot = new Ballot(report.getBallot());
         boolean isOld = !node.equals(partition.primary()) || !ballot.equals(partition.ballot());
         boolean isNews;
         if (report.getRole() == ReplicaRole.INACTIVE) {
-            MemberReport itself = LoadWire.reports(said.getMembers()).get(node);
+            MemberReport itself = LoadWire.reports(loadReport.getMembers()).get(node);
             isNews = itself != null && reportsOf(load).recordReportOutsideGroup(gpid.partitionIndex(), node, itself);
         } else {
             isNews = !isOld
@@ -131,8 +131,8 @@ public final class LoadDriver implements StateListener, AutoCloseable {
                             .recordGroupReport(
                                     gpid.partitionIndex(),
                                     ballot,
-                                    said.getLoadId(),
-                                    LoadWire.reports(said.getMembers()));
+                                    loadReport.getLoadId(),
+                                    LoadWire.reports(loadReport.getMembers()));
         }
         if (isNews) {
             decisions.scheduleEvaluation(gpid.appId());

@@ -2,7 +2,7 @@ package dev.sluice.meta.node;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.wire.internal.SaveOrder;
+import dev.sluice.wire.internal.CheckpointOrder;
 import java.util.Optional;
 
 /** Supplies the app checkpoint order for a node, if that node is the one that uploads the partition. */
@@ -11,5 +11,5 @@ public interface CheckpointOrders {
     /** Never returns an order. */
     CheckpointOrders NONE = (gpid, node) -> Optional.empty();
 
-    Optional<SaveOrder> findOrder(Gpid gpid, HostPort node);
+    Optional<CheckpointOrder> findOrder(Gpid gpid, HostPort node);
 }

@@ -22,12 +22,12 @@ import java.util.Set;
 final class DirectiveFactory {
     private final int minReplicaCount;
     private final LoadDirectives loads;
-    private final CheckpointOrders saves;
+    private final CheckpointOrders checkpoints;
 
-    DirectiveFactory(int minReplicaCount, LoadDirectives loads, CheckpointOrders saves) {
+    DirectiveFactory(int minReplicaCount, LoadDirectives loads, CheckpointOrders checkpoints) {
         this.minReplicaCount = minReplicaCount;
         this.loads = loads;
-        this.saves = saves;
+        this.checkpoints = checkpoints;
     }
 
     /** Empty for an unknown partition. In particular, the node must not be told to delete it. */
@@ -72,7 +72,7 @@ final class DirectiveFactory {
             }
         }
         if (configuration.hasMember(node)) {
-            saves.findOrder(gpid, node).ifPresent(directive::setSave);
+            checkpoints.findOrder(gpid, node).ifPresent(directive::setCheckpoint);
         }
         if (!configuration.hasMember(node) && !learning.containsKey(node)) {
             nonMemberLoadDirective(state, gpid).ifPresent(directive::setLoad);

@@ -72,7 +72,11 @@ public final class NodeRegistry implements StateListener {
     }
 
     public NodeRegistry(
-            EventLoop loop, MetaLeader leader, NodeOptions options, LoadDirectives loads, CheckpointOrders saves) {
+            EventLoop loop,
+            MetaLeader leader,
+            NodeOptions options,
+            LoadDirectives loads,
+            CheckpointOrders checkpoints) {
         this.loop = loop;
         this.leader = leader;
         this.options = options;
@@ -80,7 +84,7 @@ public final class NodeRegistry implements StateListener {
         this.directives = new NodeDirectives(
                 loop,
                 leader,
-                new DirectiveFactory(options.minReplicaCount(), loads, saves),
+                new DirectiveFactory(options.minReplicaCount(), loads, checkpoints),
                 sessions,
                 (session, state) -> livenessByNode.of(session, state) == NodeLiveness.LIVE);
     }

@@ -15,7 +15,7 @@ final class PendingHandovers {
     private static final int SEQUENCE_BITS = 32;
 
     private final long first;
-    private final Map<Gpid, HandoverRequest> said = new TreeMap<>();
+    private final Map<Gpid, HandoverRequest> requests = new TreeMap<>();
     private long last;
 
     private record HandoverRequest(long sequence, boolean handOver) {}
@@ -26,13 +26,13 @@ final class PendingHandovers {
     }
 
     long sequence(Gpid gpid) {
-        HandoverRequest word = said.get(gpid);
-        return word == null ? first : word.sequence;
+        HandoverRequest request = requests.get(gpid);
+        return request == null ? first : request.sequence;
     }
 
     boolean isRequested(Gpid gpid) {
-        HandoverRequest word = said.get(gpid);
-        return word != null && word.handOver;
+        HandoverRequest request = requests.get(gpid);
+        return request != null && request.handOver;
     }
 
     /** Requests or cancels a handover. Returns false if nothing changed. */
@@ -40,22 +40,22 @@ final class PendingHandovers {
         if (isRequested(gpid) == handOver) {
             return false;
         }
-        said.put(gpid, new HandoverRequest(++last, handOver));
+        requests.put(gpid, new HandoverRequest(++last, handOver));
         return true;
     }
 
     /** The sequence numbers of the pending handover requests. */
     Map<Gpid, Long> requested() {
         Map<Gpid, Long> asked = new TreeMap<>();
-        said.forEach((gpid, word) -> {
-            if (word.handOver) {
-                asked.put(gpid, word.sequence);
+        requests.forEach((gpid, request) -> {
+            if (request.handOver) {
+                asked.put(gpid, request.sequence);
             }
         });
         return asked;
     }
 
     void forget(Gpid gpid) {
-        said.remove(gpid);
+        requests.remove(gpid);
     }
 }

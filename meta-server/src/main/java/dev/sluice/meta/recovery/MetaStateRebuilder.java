@@ -90,9 +90,9 @@ public final class MetaStateRebuilder {
         Set<String> onDisk = new HashSet<>();
         for (NodeDisk disk : disks) {
             for (Replica replica : disk.replicas()) {
-                Description said = replica.app();
-                if (said != null) {
-                    onDisk.add(said.name());
+                Description description = replica.app();
+                if (description != null) {
+                    onDisk.add(description.name());
                 }
             }
         }

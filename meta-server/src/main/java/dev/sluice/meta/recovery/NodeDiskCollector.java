@@ -59,11 +59,11 @@ public final class NodeDiskCollector implements ReportListener {
         List<NodeDisk> disks = new ArrayList<>();
         List<HostPort> bad = new ArrayList<>();
         for (HostPort node : nodes) {
-            DiskReport said = heard.get(node);
-            if (said == null || nowMs - said.atMs > FRESH_MS) {
+            DiskReport reported = heard.get(node);
+            if (reported == null || nowMs - reported.atMs > FRESH_MS) {
                 bad.add(node);
             } else {
-                disks.add(said.disk);
+                disks.add(reported.disk);
             }
         }
         if (!bad.isEmpty() && !skipBad) {
@@ -76,7 +76,7 @@ public final class NodeDiskCollector implements ReportListener {
                 .map(Map.Entry::getKey)
                 .toList();
         int lastAppId = heard.values().stream()
-                .flatMap(said -> said.disk.replicas().stream())
+                .flatMap(reported -> reported.disk.replicas().stream())
                 .mapToInt(replica -> replica.gpid().appId())
                 .max()
                 .orElse(0);

@@ -58,7 +58,7 @@ public record AppCheckpoints(
         }
         long nextMs = schedule.nextAfter(takenAtMs);
         long sinceMs = schedule.sinceMs();
-        boolean hasFailed = last.filter(save -> save.isScheduled() && save.hasFailed() && save.startedAtMs() >= sinceMs)
+        boolean hasFailed = last.filter(run -> run.isScheduled() && run.hasFailed() && run.startedAtMs() >= sinceMs)
                 .isPresent();
         return OptionalLong.of(hasFailed ? Math.min(nextMs, last.get().endedAtMs() + RETRY_MS) : nextMs);
     }

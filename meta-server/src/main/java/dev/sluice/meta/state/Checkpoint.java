@@ -26,15 +26,15 @@ public record Checkpoint(
         boolean isScheduled,
         boolean isGivenUp,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String damage) {
-    static Checkpoint of(CheckpointRun save) {
+    static Checkpoint of(CheckpointRun run) {
         return new Checkpoint(
-                save.epoch(),
-                save.provider(),
-                save.root(),
-                save.appName(),
-                save.startedAtMs(),
-                save.endedAtMs(),
-                save.isScheduled(),
+                run.epoch(),
+                run.provider(),
+                run.root(),
+                run.appName(),
+                run.startedAtMs(),
+                run.endedAtMs(),
+                run.isScheduled(),
                 false,
                 null);
     }

@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import java.util.List;
 import java.util.Set;
@@ -25,47 +26,46 @@ public sealed interface CheckpointRecord extends MetaRecord {
 
     /** Starts an app checkpoint, replacing the app's previous run. */
     @JsonTypeName("save_started")
-    record SaveStarted(CheckpointRun save) implements CheckpointRecord {
+    record CheckpointStarted(@JsonProperty("save") CheckpointRun run) implements CheckpointRecord {
         @Override
         public int appId() {
-            return save.appId();
+            return run.appId();
         }
 
         @Override
         public int since() {
-            if (save.isCanceled()) {
+            if (run.isCanceled()) {
                 return OUTCOMES_SINCE;
             }
-            return save.isScheduled() || save.parentEpoch() != 0 ? REMEMBERED_SINCE : SINCE;
+            return run.isScheduled() || run.parentEpoch() != 0 ? REMEMBERED_SINCE : SINCE;
         }
 
         @Override
         public MetaState replayOn(MetaState state) {
-            MetaState begun =
-                    state.withLoads(state.loads().ticked(save.epoch())).withCheckpointRun(save);
-            return save.isScheduled()
-                    ? begun.withAppCheckpoints(state.checkpointsOf(appId()).takenAt(save.startedAtMs()))
+            MetaState begun = state.withLoads(state.loads().ticked(run.epoch())).withCheckpointRun(run);
+            return run.isScheduled()
+                    ? begun.withAppCheckpoints(state.checkpointsOf(appId()).takenAt(run.startedAtMs()))
                     : begun;
         }
     }
 
     /** Completes a checkpoint, or fails it if {@code failure} is not empty. No-op if that run is no longer in progress. */
     @JsonTypeName("save_ended")
-    record SaveEnded(int appId, long epoch, long atMs, String failure, long rows, long bytes)
+    record CheckpointEnded(int appId, long epoch, long atMs, String failure, long rows, long bytes)
             implements CheckpointRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.findCheckpointRun(appId)
-                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
-                    .map(save -> save.ended(atMs, failure, rows, bytes))
-                    .map(save -> remember(state.withCheckpointRun(save), save))
+                    .filter(run -> run.epoch() == epoch && run.isUnderWay())
+                    .map(run -> run.ended(atMs, failure, rows, bytes))
+                    .map(run -> remember(state.withCheckpointRun(run), run))
                     .orElse(state);
         }
     }
 
     /** An operator has canceled the checkpoint. No-op if it is no longer in progress. */
     @JsonTypeName("save_canceled")
-    record SaveCanceled(int appId, long epoch, long atMs) implements CheckpointRecord {
+    record CheckpointCanceled(int appId, long epoch, long atMs) implements CheckpointRecord {
         @Override
         public int since() {
             return OUTCOMES_SINCE;
@@ -74,8 +74,8 @@ public sealed interface CheckpointRecord extends MetaRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.findCheckpointRun(appId)
-                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
-                    .map(save -> state.withCheckpointRun(save.canceled(atMs)))
+                    .filter(run -> run.epoch() == epoch && run.isUnderWay())
+                    .map(run -> state.withCheckpointRun(run.canceled(atMs)))
                     .orElse(state);
         }
     }
@@ -84,13 +84,14 @@ public sealed interface CheckpointRecord extends MetaRecord {
     static CheckpointRecord cancel(MetaState state, CheckpointRun run, long wallMs) {
         long atMs = Math.max(1, wallMs);
         return state.format() >= OUTCOMES_SINCE
-                ? new SaveCanceled(run.appId(), run.epoch(), atMs)
-                : new SaveEnded(run.appId(), run.epoch(), atMs, CheckpointRun.STORED_CANCELLATION, 0, 0);
+                ? new CheckpointCanceled(run.appId(), run.epoch(), atMs)
+                : new CheckpointEnded(run.appId(), run.epoch(), atMs, CheckpointRun.STORED_CANCELLATION, 0, 0);
     }
 
     /** Verification found a checkpoint corrupt, or intact again if {@code damage} is null. */
     @JsonTypeName("save_verified")
-    record SaveVerified(int appId, long epoch, @Nullable String damage) implements CheckpointRecord {
+    record CheckpointVerified(
+            int appId, long epoch, @Nullable String damage) implements CheckpointRecord {
         @Override
         public int since() {
             return OUTCOMES_SINCE;
@@ -106,9 +107,9 @@ public sealed interface CheckpointRecord extends MetaRecord {
     }
 
     /** Adds a completed run to the app's checkpoint list, provided that the cluster's format version has that list. */
-    private static MetaState remember(MetaState state, CheckpointRun save) {
-        return save.isComplete() && state.format() >= REMEMBERED_SINCE
-                ? state.withAppCheckpoints(state.checkpointsOf(save.appId()).with(Checkpoint.of(save)))
+    private static MetaState remember(MetaState state, CheckpointRun run) {
+        return run.isComplete() && state.format() >= REMEMBERED_SINCE
+                ? state.withAppCheckpoints(state.checkpointsOf(run.appId()).with(Checkpoint.of(run)))
                 : state;
     }
 
@@ -118,15 +119,15 @@ public sealed interface CheckpointRecord extends MetaRecord {
             return state;
         }
         MetaState next = state;
-        for (CheckpointRun save : state.checkpointRuns()) {
-            next = remember(next, save);
+        for (CheckpointRun run : state.checkpointRuns()) {
+            next = remember(next, run);
         }
         return next;
     }
 
     /** Pauses or resumes a checkpoint in progress. */
     @JsonTypeName("save_paused")
-    record SavePaused(int appId, long epoch, boolean isPaused) implements CheckpointRecord {
+    record CheckpointPaused(int appId, long epoch, boolean isPaused) implements CheckpointRecord {
         @Override
         public int since() {
             return REMEMBERED_SINCE;
@@ -135,8 +136,8 @@ public sealed interface CheckpointRecord extends MetaRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.findCheckpointRun(appId)
-                    .filter(save -> save.epoch() == epoch && save.isUnderWay())
-                    .map(save -> state.withCheckpointRun(save.paused(isPaused)))
+                    .filter(run -> run.epoch() == epoch && run.isUnderWay())
+                    .map(run -> state.withCheckpointRun(run.paused(isPaused)))
                     .orElse(state);
         }
     }
@@ -157,8 +158,8 @@ public sealed interface CheckpointRecord extends MetaRecord {
 
     /** Marks checkpoints for deletion. No new reader may start on them. */
     @JsonTypeName("saves_given_up")
-    record SavesGivenUp(int appId, List<Long> epochs) implements CheckpointRecord {
-        public SavesGivenUp {
+    record CheckpointsMarkedForDeletion(int appId, List<Long> epochs) implements CheckpointRecord {
+        public CheckpointsMarkedForDeletion {
             epochs = List.copyOf(epochs);
         }
 
@@ -175,8 +176,8 @@ public sealed interface CheckpointRecord extends MetaRecord {
 
     /** The files of these checkpoints have been deleted. */
     @JsonTypeName("saves_deleted")
-    record SavesDeleted(int appId, List<Long> epochs) implements CheckpointRecord {
-        public SavesDeleted {
+    record CheckpointsDeleted(int appId, List<Long> epochs) implements CheckpointRecord {
+        public CheckpointsDeleted {
             epochs = List.copyOf(epochs);
         }
 

@@ -12,7 +12,7 @@ public sealed interface ImageRecord extends MetaRecord {
 
     /** Asks a member to write an image of the state as of the entry that contains this record. */
     @JsonTypeName("checkpoint_asked")
-    record CheckpointAsked(long task, HostPort member, long atMs) implements ImageRecord {
+    record ImageRequested(long task, HostPort member, long atMs) implements ImageRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.withImages(state.images().withTaskAssigned(new MetaImages.Task(task, member, atMs)));
@@ -21,7 +21,7 @@ public sealed interface ImageRecord extends MetaRecord {
 
     /** The image has been written, and its digest matches the leader's at that index. */
     @JsonTypeName("checkpoint_made")
-    record CheckpointMade(long task, long index, long digest, long bytes, long atMs) implements ImageRecord {
+    record ImageWritten(long task, long index, long digest, long bytes, long atMs) implements ImageRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.withImages(state.images().withImageWritten(task, index, digest, bytes, atMs));
@@ -30,7 +30,7 @@ public sealed interface ImageRecord extends MetaRecord {
 
     /** The task was abandoned without an image. */
     @JsonTypeName("checkpoint_given_up")
-    record CheckpointGivenUp(long task, String why, long atMs) implements ImageRecord {
+    record ImageAbandoned(long task, String why, long atMs) implements ImageRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.withImages(state.images().withTaskFailed(task, why, atMs));

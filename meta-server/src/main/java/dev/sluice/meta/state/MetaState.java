@@ -73,7 +73,7 @@ public final class MetaState {
         lastAppId = draft.lastAppId;
         formerApps = draft.formerApps;
         loads = draft.loads;
-        checkpointRuns = draft.saves;
+        checkpointRuns = draft.checkpointRuns;
         appCheckpoints = draft.appCheckpoints;
         loadHistories = draft.loadHistories;
         format = draft.format;
@@ -367,7 +367,7 @@ public final class MetaState {
         }
         next.loadHistories = loadHistories.minus(appId);
         next.updateDigest("loadHistory", loadHistories.get(appId), null);
-        next.saves = checkpointRuns.minus(appId);
+        next.checkpointRuns = checkpointRuns.minus(appId);
         next.updateDigest("save", checkpointRuns.get(appId), null);
         next.appCheckpoints = appCheckpoints.minus(appId);
         next.updateDigest("appCheckpoints", appCheckpoints.get(appId), null);
@@ -431,10 +431,10 @@ public final class MetaState {
         return next.done();
     }
 
-    MetaState withCheckpointRun(CheckpointRun save) {
+    MetaState withCheckpointRun(CheckpointRun run) {
         StateDraft next = draft();
-        next.saves = checkpointRuns.plus(save.appId(), save);
-        next.updateDigest("save", checkpointRuns.get(save.appId()), save);
+        next.checkpointRuns = checkpointRuns.plus(run.appId(), run);
+        next.updateDigest("save", checkpointRuns.get(run.appId()), run);
         return next.done();
     }
 

@@ -19,7 +19,7 @@ final class StateDraft {
     int lastAppId;
     FormerApps formerApps;
     Loads loads;
-    PSortedMap<Integer, CheckpointRun> saves;
+    PSortedMap<Integer, CheckpointRun> checkpointRuns;
     PSortedMap<Integer, AppCheckpoints> appCheckpoints;
     PSortedMap<Integer, LoadHistory> loadHistories = TreePMap.empty();
     int format;
@@ -36,7 +36,7 @@ final class StateDraft {
             int lastAppId,
             FormerApps formerApps,
             Loads loads,
-            PSortedMap<Integer, CheckpointRun> saves,
+            PSortedMap<Integer, CheckpointRun> checkpointRuns,
             PSortedMap<Integer, AppCheckpoints> appCheckpoints,
             int format,
             MetaImages checkpoints,
@@ -50,7 +50,7 @@ final class StateDraft {
         this.lastAppId = lastAppId;
         this.formerApps = formerApps;
         this.loads = loads;
-        this.saves = saves;
+        this.checkpointRuns = checkpointRuns;
         this.appCheckpoints = appCheckpoints;
         this.format = format;
         this.checkpoints = checkpoints;

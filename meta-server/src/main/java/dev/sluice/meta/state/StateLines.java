@@ -7,6 +7,7 @@ import dev.sluice.bulkload.load.app.Loads;
 import dev.sluice.bulkload.load.app.PartitionLoad;
 import dev.sluice.meta.state.StatePart.AppCheckpointsPart;
 import dev.sluice.meta.state.StatePart.AppPart;
+import dev.sluice.meta.state.StatePart.CheckpointPart;
 import dev.sluice.meta.state.StatePart.ClusterPart;
 import dev.sluice.meta.state.StatePart.GenerationSizesPart;
 import dev.sluice.meta.state.StatePart.LoadHistoryPart;
@@ -14,7 +15,6 @@ import dev.sluice.meta.state.StatePart.LoadPart;
 import dev.sluice.meta.state.StatePart.LoadPartitionPart;
 import dev.sluice.meta.state.StatePart.NodePart;
 import dev.sluice.meta.state.StatePart.PartitionPart;
-import dev.sluice.meta.state.StatePart.SavePart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,8 +86,8 @@ public final class StateLines {
         for (int appId : state.loads().sizes().keySet()) {
             write(new GenerationSizesPart(appId, state.loads().sizesOf(appId)), sink);
         }
-        for (CheckpointRun save : state.checkpointRuns()) {
-            write(new SavePart(save), sink);
+        for (CheckpointRun run : state.checkpointRuns()) {
+            write(new CheckpointPart(run), sink);
         }
         for (AppCheckpoints each : state.appCheckpoints()) {
             write(new AppCheckpointsPart(each), sink);
@@ -126,10 +126,10 @@ public final class StateLines {
             Node node = next.node();
             draft.nodes = draft.nodes.plus(node.address(), node);
             draft.updateDigest("node", null, node);
-        } else if (part instanceof SavePart next) {
-            CheckpointRun save = next.save();
-            draft.saves = draft.saves.plus(save.appId(), save);
-            draft.updateDigest("save", null, save);
+        } else if (part instanceof CheckpointPart next) {
+            CheckpointRun run = next.run();
+            draft.checkpointRuns = draft.checkpointRuns.plus(run.appId(), run);
+            draft.updateDigest("save", null, run);
         } else if (part instanceof AppCheckpointsPart next) {
             AppCheckpoints checkpoints = next.checkpoints();
             draft.appCheckpoints = draft.appCheckpoints.plus(checkpoints.appId(), checkpoints);

@@ -1,6 +1,7 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.bulkload.load.LoadPlan;
@@ -56,7 +57,7 @@ sealed interface StatePart {
     record LoadPartitionPart(PartitionLoad partition) implements StatePart {}
 
     @JsonTypeName("save")
-    record SavePart(CheckpointRun save) implements StatePart {}
+    record CheckpointPart(@JsonProperty("save") CheckpointRun run) implements StatePart {}
 
     @JsonTypeName("app_checkpoints")
     record AppCheckpointsPart(AppCheckpoints checkpoints) implements StatePart {}

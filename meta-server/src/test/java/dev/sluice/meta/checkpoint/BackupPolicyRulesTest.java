@@ -7,8 +7,8 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.checkpoint.ScheduleChanges.Directory;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.state.AppRecord.AppCreated;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.MetaState;
@@ -82,7 +82,7 @@ final class BackupPolicyRulesTest {
     void queryListsTheCheckpointsOfThePolicysApps() {
         CheckpointRun save = CheckpointRun.begun(2, 5, "local", "/nightly", "/mnt/nightly/5/orders", "orders", 5_000)
                 .scheduled();
-        state = state.replay(List.of(new SaveStarted(save), new SaveEnded(2, 5, 6_000, "", 0, 0)));
+        state = state.replay(List.of(new CheckpointStarted(save), new CheckpointEnded(2, 5, 6_000, "", 0, 0)));
         assertThat(query("nightly").getBackupInfos())
                 .containsExactly(List.of(new BackupEntry(5, 5_000, 6_000, Set.of(2))));
     }

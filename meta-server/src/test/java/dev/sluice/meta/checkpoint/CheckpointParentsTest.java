@@ -12,8 +12,8 @@ import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.LoadRecord.LoadChanged;
@@ -21,8 +21,8 @@ import dev.sluice.meta.state.LoadRecord.LoadStarted;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.LoadedSet;
-import dev.sluice.wire.internal.SaveOrder;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -54,11 +54,11 @@ final class CheckpointParentsTest {
         return CheckpointRun.begun(USERS, epoch, "s3", "/b", "/b/" + epoch + "/users", "users", epoch);
     }
 
-    private SaveOrder order(CheckpointRun save) {
-        return CheckpointParents.addTo(new SaveOrder(), state, save, 0);
+    private CheckpointOrder order(CheckpointRun save) {
+        return CheckpointParents.addTo(new CheckpointOrder(), state, save, 0);
     }
 
-    private SaveOrder next() {
+    private CheckpointOrder next() {
         return order(CheckpointParents.choose(state, begun(100)));
     }
 
@@ -66,14 +66,14 @@ final class CheckpointParentsTest {
     void aLoadCountsUntilACheckpointHasItsRows() {
         replay(new FormatRaised(6));
         load(10, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
-        assertThat(next()).isEqualTo(new SaveOrder().setLoaded(LOADED));
-        assertThat(order(begun(100))).as("a full one").isEqualTo(new SaveOrder());
+        assertThat(next()).isEqualTo(new CheckpointOrder().setLoaded(LOADED));
+        assertThat(order(begun(100))).as("a full one").isEqualTo(new CheckpointOrder());
 
-        replay(new SaveStarted(begun(20)), new SaveEnded(USERS, 20, 21, "", 0, 0));
-        assertThat(next()).isEqualTo(new SaveOrder().setParentEpoch(20));
+        replay(new CheckpointStarted(begun(20)), new CheckpointEnded(USERS, 20, 21, "", 0, 0));
+        assertThat(next()).isEqualTo(new CheckpointOrder().setParentEpoch(20));
 
         load(30, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
-        assertThat(next()).isEqualTo(new SaveOrder().setParentEpoch(20).setLoaded(LOADED));
+        assertThat(next()).isEqualTo(new CheckpointOrder().setParentEpoch(20).setLoaded(LOADED));
     }
 
     @ParameterizedTest
@@ -82,7 +82,7 @@ final class CheckpointParentsTest {
         replay(new FormatRaised(6));
         load(10, provider, verify, result);
 
-        assertThat(next()).isEqualTo(new SaveOrder());
+        assertThat(next()).isEqualTo(new CheckpointOrder());
     }
 
     @Test
@@ -105,7 +105,7 @@ final class CheckpointParentsTest {
     void aClusterThatWritesFormatVersionFiveCanRecordTheStart() {
         load(10, "s3", "full", BulkLoadStatus.BLS_SUCCEED);
 
-        assertThat(new SaveStarted(CheckpointParents.choose(state, begun(100))).since())
+        assertThat(new CheckpointStarted(CheckpointParents.choose(state, begun(100))).since())
                 .isEqualTo(5);
     }
 }

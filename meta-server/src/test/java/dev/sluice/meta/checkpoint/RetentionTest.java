@@ -7,9 +7,9 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.AppRecord.AppDropped;
 import dev.sluice.meta.state.Checkpoint;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
-import dev.sluice.meta.state.CheckpointRecord.SavesGivenUp;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointsMarkedForDeletion;
 import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
@@ -41,8 +41,8 @@ final class RetentionTest {
             CheckpointRun save =
                     CheckpointRun.begun(USERS, epoch, "local", "/b", "/b/" + epoch + "/users", "users", 1000 * epoch);
             replay(
-                    new SaveStarted(epoch == 3 ? save : save.scheduled()),
-                    new SaveEnded(USERS, epoch, 1000 * epoch + 1, epoch == 5 ? "the disk is full" : "", 0, 0));
+                    new CheckpointStarted(epoch == 3 ? save : save.scheduled()),
+                    new CheckpointEnded(USERS, epoch, 1000 * epoch + 1, epoch == 5 ? "the disk is full" : "", 0, 0));
         }
     }
 
@@ -91,18 +91,18 @@ final class RetentionTest {
         CheckpointRun save = CheckpointRun.begun(USERS, 6, "local", "/b", "/b/6/users", "users", 6_000)
                 .scheduled()
                 .onTopOf(state.checkpointsOf(USERS));
-        replay(new SaveStarted(save));
+        replay(new CheckpointStarted(save));
         assertThat(save.parentEpoch()).isEqualTo(4);
         assertThat(Retention.findUse(
                         state, state.checkpointsOf(USERS).complete().get(0)))
                 .hasValueSatisfying(use -> assertThat(use).contains("checkpoint 6"));
-        replay(new SaveEnded(USERS, 6, 7_000, "", 0, 0));
+        replay(new CheckpointEnded(USERS, 6, 7_000, "", 0, 0));
         assertThat(surplus(1, 0, 10_000)).containsExactly(4L, 2L, 1L);
     }
 
     @Test
     void checkpointMarkedForDeletionIsNotMarkedAgainOrRead() {
-        replay(new SavesGivenUp(USERS, List.of(1L)));
+        replay(new CheckpointsMarkedForDeletion(USERS, List.of(1L)));
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L);
         assertThat(state.isMarkedForDeletion(new LoadSource("local", "/b", "1", "users")))
                 .isTrue();
@@ -116,8 +116,8 @@ final class RetentionTest {
         MetaState upgraded = MetaState.EMPTY.replay(List.of(
                 new FormatRaised(5),
                 new AppCreated(USERS, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1),
-                new SaveStarted(CheckpointRun.begun(USERS, 9, "local", "/b", "/b/9/users", "users", 9_000)),
-                new SaveEnded(USERS, 9, 9_500, "", 0, 0)));
+                new CheckpointStarted(CheckpointRun.begun(USERS, 9, "local", "/b", "/b/9/users", "users", 9_000)),
+                new CheckpointEnded(USERS, 9, 9_500, "", 0, 0)));
         assertThat(upgraded.appCheckpoints()).isEmpty();
         upgraded = upgraded.replay(List.of(new FormatRaised(6)));
         assertThat(upgraded.checkpointsOf(USERS).complete())

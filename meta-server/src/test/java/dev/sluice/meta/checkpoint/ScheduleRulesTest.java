@@ -8,8 +8,8 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.meta.checkpoint.ScheduleChanges.Directory;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.AppRecord.AppRenamed;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
@@ -83,12 +83,12 @@ final class ScheduleRulesTest {
             CheckpointRun running =
                     state.findCheckpointRun(1).filter(CheckpointRun::isUnderWay).orElse(null);
             if (running != null && nowMs - running.startedAtMs() >= 10 * MINUTE) {
-                replay(new SaveEnded(1, running.epoch(), nowMs, failure, 0, 0));
+                replay(new CheckpointEnded(1, running.epoch(), nowMs, failure, 0, 0));
             }
             ScheduleRules.next(state, 1, nowMs).ifPresent(save -> {
                 begun.add(LocalDateTime.ofInstant(java.time.Instant.ofEpochMilli(nowMs), BERLIN)
                         .toString());
-                replay(new SaveStarted(save));
+                replay(new CheckpointStarted(save));
             });
         }
         return begun;

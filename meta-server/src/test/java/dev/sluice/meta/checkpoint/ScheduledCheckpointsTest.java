@@ -17,7 +17,7 @@ import dev.sluice.meta.state.AppRecord.AppDropped;
 import dev.sluice.meta.state.AppRecord.AppExpired;
 import dev.sluice.meta.state.AppRecord.AppRenamed;
 import dev.sluice.meta.state.Checkpoint;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
 import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
@@ -95,7 +95,7 @@ final class ScheduledCheckpointsTest {
                     "/b/" + save.epoch() + "/users/bulk_load_info",
                     "{\"app_id\":0,\"app_name\":\"users\",\"partition_count\":1}");
         }
-        record(new SaveEnded(1, save.epoch(), leader.clock().laterMs(), "", 0, 0));
+        record(new CheckpointEnded(1, save.epoch(), leader.clock().laterMs(), "", 0, 0));
         return save.epoch();
     }
 

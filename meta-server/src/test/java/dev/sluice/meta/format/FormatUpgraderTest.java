@@ -50,7 +50,7 @@ final class FormatUpgraderTest {
     });
     private final Map<HostPort, Integer> nodes = new TreeMap<>(Map.of(NODE, FormatVersions.NEWEST));
     private boolean mayRaise = true;
-    private final FormatUpgrader keeper = new FormatUpgrader(
+    private final FormatUpgrader upgrader = new FormatUpgrader(
             time,
             leader,
             network.client(SELF, time::execute, null),
@@ -60,7 +60,7 @@ final class FormatUpgraderTest {
 
     @BeforeEach
     void lead() {
-        leader.addListener(keeper);
+        leader.addListener(upgrader);
         leader.start();
         journal.lead();
         time.runDue();
@@ -74,13 +74,13 @@ final class FormatUpgraderTest {
         answerAsThisRelease();
         time.advance(A_WHILE_MS);
         assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);
-        assertThat(keeper.describe()).isEqualTo(String.valueOf(FormatVersions.NEWEST));
+        assertThat(upgrader.describe()).isEqualTo(String.valueOf(FormatVersions.NEWEST));
     }
 
     @Test
     void oldOrUnreachableMetaServerBlocksTheUpgrade() {
         time.advance(A_WHILE_MS);
-        assertThat(keeper.describe())
+        assertThat(upgrader.describe())
                 .isEqualTo("1; version " + FormatVersions.NEWEST
                         + " is blocked by 127.0.0.1:34602, which does not respond");
 
@@ -91,7 +91,7 @@ final class FormatUpgraderTest {
                         (caller, header, request, responder) ->
                                 responder.reply(WireString.of("{\"version\":\"Sluice 0.1.0\"}"))));
         time.advance(A_WHILE_MS);
-        assertThat(keeper.describe())
+        assertThat(upgrader.describe())
                 .isEqualTo("1; version " + FormatVersions.NEWEST
                         + " is blocked by 127.0.0.1:34602, which supports versions up to 1");
         assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
@@ -108,7 +108,7 @@ final class FormatUpgraderTest {
             nodes.put(NODE, old);
             time.advance(A_WHILE_MS);
             assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
-            assertThat(keeper.describe()).contains(NODE.toString());
+            assertThat(upgrader.describe()).contains(NODE.toString());
         }
         nodes.put(NODE, FormatVersions.NEWEST);
         time.advance(A_WHILE_MS);
@@ -121,7 +121,7 @@ final class FormatUpgraderTest {
         mayRaise = false;
         time.advance(A_WHILE_MS);
         assertThat(leader.state().format()).isEqualTo(FormatVersions.FIRST);
-        assertThat(keeper.describe()).contains("raise_format");
+        assertThat(upgrader.describe()).contains("raise_format");
         mayRaise = true;
         time.advance(A_WHILE_MS);
         assertThat(leader.state().format()).isEqualTo(FormatVersions.NEWEST);

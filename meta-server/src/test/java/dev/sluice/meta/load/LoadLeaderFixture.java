@@ -348,14 +348,14 @@ abstract class LoadLeaderFixture {
     void send(HostPort from, int index, ReplicaRole role, Map<HostPort, MemberReport> members) {
         Map<WireAddress, MemberLoadState> states = new HashMap<>();
         members.forEach((node, member) -> states.put(Wire.address(node), LoadWire.wire(member)));
-        PartitionLoadReport said = new PartitionLoadReport();
-        said.setLoadId(leader.state().loads().find(1).orElseThrow().loadId());
-        said.setMembers(states);
+        PartitionLoadReport loadReport = new PartitionLoadReport();
+        loadReport.setLoadId(leader.state().loads().find(1).orElseThrow().loadId());
+        loadReport.setMembers(states);
         ReplicaReport report = new ReplicaReport();
         report.setGpid(Wire.gpid(new Gpid(1, index)));
         report.setBallot(configuration(index).ballot().number());
         report.setRole(role);
-        report.setLoad(said);
+        report.setLoad(loadReport);
         onLoop(() -> driver.onReport(from, report));
     }
 

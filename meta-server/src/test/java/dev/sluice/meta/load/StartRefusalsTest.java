@@ -91,10 +91,10 @@ class StartRefusalsTest {
         MetaState saved = withOrders(Map.of())
                 .replay(List.of(
                         new ClusterRecord.FormatRaised(6),
-                        new CheckpointRecord.SaveStarted(
+                        new CheckpointRecord.CheckpointStarted(
                                 CheckpointRun.begun(1, 7, "local", "r", "r/7/orders", "orders", 7)),
-                        new CheckpointRecord.SaveEnded(1, 7, 8, "", 0, 0)));
-        MetaState givenUp = saved.replay(List.of(new CheckpointRecord.SavesGivenUp(1, List.of(7L))));
+                        new CheckpointRecord.CheckpointEnded(1, 7, 8, "", 0, 0)));
+        MetaState givenUp = saved.replay(List.of(new CheckpointRecord.CheckpointsMarkedForDeletion(1, List.of(7L))));
         LoadStartCheck check = LoadStartCheck.of(saved, request("7"));
         LoadOptions options = new LoadOptions("full", 2, 3, () -> 4);
         LoadSource source = new LoadSource("local", "r", "7", "orders");

@@ -22,12 +22,12 @@ class GuardianDriverTest extends StreamFixture {
         createApp(3);
         List<FakeNode> left = without(nodes, nodes.get(2));
         runFor(GRACE_MS + 1_000, left);
-        assertThat(keeper.waiting()).containsKey(P);
+        assertThat(guardianDriver.waiting()).containsKey(P);
 
         // Trigger plans between the sweeps.
         for (int i = 0; i < 20; i++) {
             time.advance(37);
-            keeper.scheduleCheck(P);
+            guardianDriver.scheduleCheck(P);
         }
         int before = plans;
         runFor(10_000, left);

@@ -29,7 +29,8 @@ class HandOverTest extends StreamFixture {
     }
 
     private void begin() {
-        assertThat(keeper.startMove(P, Move.primary(next, time.wallMs()))).isTrue();
+        assertThat(guardianDriver.startMove(P, Move.primary(next, time.wallMs())))
+                .isTrue();
         time.runDue();
     }
 
@@ -43,7 +44,7 @@ class HandOverTest extends StreamFixture {
         assertThat(partition().ballot().number()).isEqualTo(2);
         assertThat(primary.lastDirective().isHandOver()).isFalse();
         time.runDue();
-        assertThat(keeper.moves()).isEmpty();
+        assertThat(guardianDriver.moves()).isEmpty();
     }
 
     @Test
@@ -59,7 +60,7 @@ class HandOverTest extends StreamFixture {
         assertThat(partition().primary()).isEqualTo(primary.address);
         assertThat(primary.lastDirective().isHandOver()).isFalse();
         assertThat(primary.lastDirective().getSequence()).isGreaterThan(asked);
-        assertThat(keeper.moves()).isEmpty();
+        assertThat(guardianDriver.moves()).isEmpty();
 
         confirm(asked);
         assertThat(partition().primary()).as("after a late confirmation").isEqualTo(primary.address);
@@ -124,7 +125,7 @@ class HandOverTest extends StreamFixture {
         commit(new FunctionLevelSet(FunctionLevel.LIVELY));
         commit(new FunctionLevelSet(FunctionLevel.STEADY));
         time.runDue();
-        assertThat(keeper.moves()).isEmpty();
+        assertThat(guardianDriver.moves()).isEmpty();
         assertThat(primary.lastDirective().isHandOver()).isFalse();
     }
 
@@ -146,7 +147,7 @@ class HandOverTest extends StreamFixture {
         runFor(GRACE_MS + 500, without(nodes, target));
         assertThat(partition().configuration().hasMember(next)).isFalse();
         assertThat(partition().primary()).isEqualTo(primary.address);
-        assertThat(keeper.moves()).isEmpty();
+        assertThat(guardianDriver.moves()).isEmpty();
         assertThat(primary.lastDirective().isHandOver()).isFalse();
     }
 

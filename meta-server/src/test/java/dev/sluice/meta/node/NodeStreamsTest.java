@@ -319,7 +319,7 @@ class NodeStreamsTest extends StreamFixture {
         createApp(1);
         time.advance(GRACE_MS * 10);
         assertThat(partition().primary()).isEqualTo(nodes.get(0).address);
-        assertThat(keeper.waiting().get(P)).contains("no member is alive");
+        assertThat(guardianDriver.waiting().get(P)).contains("no member is alive");
     }
 
     /** S4.8. */

@@ -24,9 +24,9 @@ class RecoveryTest extends StreamFixture {
     @BeforeEach
     void lead() {
         registry.addListener(survey);
-        registry.addListener(keeper);
+        registry.addListener(guardianDriver);
         leader.addListener(registry);
-        leader.addListener(keeper);
+        leader.addListener(guardianDriver);
         leader.start();
         journal.lead();
         time.runDue();

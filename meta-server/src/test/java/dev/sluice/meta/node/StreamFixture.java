@@ -53,7 +53,7 @@ abstract class StreamFixture {
     long replaceDelayMs = 10_000;
     int plans;
     final MassFailureFreeze freeze = new MassFailureFreeze(registry::livenessByNode, () -> livePercentMin);
-    final GuardianDriver keeper = new GuardianDriver(
+    final GuardianDriver guardianDriver = new GuardianDriver(
             time,
             leader,
             registry,
@@ -66,9 +66,9 @@ abstract class StreamFixture {
 
     @BeforeEach
     void lead() {
-        registry.addListener(keeper);
+        registry.addListener(guardianDriver);
         leader.addListener(registry);
-        leader.addListener(keeper);
+        leader.addListener(guardianDriver);
         leader.start();
         journal.lead();
         time.runDue();

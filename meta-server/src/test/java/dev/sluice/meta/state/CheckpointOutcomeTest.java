@@ -3,9 +3,9 @@ package dev.sluice.meta.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.meta.state.AppRecord.AppCreated;
-import dev.sluice.meta.state.CheckpointRecord.SaveCanceled;
-import dev.sluice.meta.state.CheckpointRecord.SaveEnded;
-import dev.sluice.meta.state.CheckpointRecord.SaveStarted;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointCanceled;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import java.util.List;
 import java.util.TreeMap;
@@ -18,7 +18,7 @@ final class CheckpointOutcomeTest {
         return MetaState.EMPTY.replay(List.of(
                 new FormatRaised(format),
                 new AppCreated(1, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1),
-                new SaveStarted(RUN)));
+                new CheckpointStarted(RUN)));
     }
 
     private static void requireCanceled(MetaState state) {
@@ -32,7 +32,7 @@ final class CheckpointOutcomeTest {
     void formatSixCancelsWithTheRecordOfTheReleases() {
         CheckpointRecord record = CheckpointRecord.cancel(running(6), RUN, 9);
 
-        assertThat(record).isEqualTo(new SaveEnded(1, 7, 9, "canceled by an operator", 0, 0));
+        assertThat(record).isEqualTo(new CheckpointEnded(1, 7, 9, "canceled by an operator", 0, 0));
         requireCanceled(running(6).replay(List.of(record)));
     }
 
@@ -40,7 +40,7 @@ final class CheckpointOutcomeTest {
     void formatSevenCancelsWithoutAMessage() {
         CheckpointRecord record = CheckpointRecord.cancel(running(7), RUN, 9);
 
-        assertThat(record).isEqualTo(new SaveCanceled(1, 7, 9));
+        assertThat(record).isEqualTo(new CheckpointCanceled(1, 7, 9));
         requireCanceled(running(7).replay(List.of(record)));
     }
 }

@@ -3,6 +3,7 @@ package dev.sluice.meta.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
@@ -70,7 +71,8 @@ final class GoldenJournalTest {
                 missing.add(name.value());
             }
             for (RecordComponent field : type.getRecordComponents()) {
-                if (!stored.contains('"' + field.getName() + "\":")) {
+                JsonProperty renamed = field.getAccessor().getAnnotation(JsonProperty.class);
+                if (!stored.contains('"' + (renamed == null ? field.getName() : renamed.value()) + "\":")) {
                     missing.add(type.getSimpleName() + "." + field.getName());
                 }
             }

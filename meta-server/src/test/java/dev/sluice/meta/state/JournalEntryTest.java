@@ -69,16 +69,16 @@ class JournalEntryTest {
             new AppRecord.AppExpired(1),
             new ClusterRecord.ClusterRebuilt(1000),
             new ClusterRecord.FormatRaised(2),
-            new ImageRecord.CheckpointAsked(1, N1, 4000),
-            new ImageRecord.CheckpointGivenUp(1, "its disk is full", 4100),
-            new ImageRecord.CheckpointAsked(2, N2, 4200),
-            new ImageRecord.CheckpointMade(2, 77, -5, 1000, 4300),
+            new ImageRecord.ImageRequested(1, N1, 4000),
+            new ImageRecord.ImageAbandoned(1, "its disk is full", 4100),
+            new ImageRecord.ImageRequested(2, N2, 4200),
+            new ImageRecord.ImageWritten(2, 77, -5, 1000, 4300),
             new LoadRecord.LoadChanged(
                     1, 1, new LoadChange.SomeManifestsPinned(1, List.of(new ManifestPin("d2", 0, 0, true)))),
             new AppRecord.AppCreated(1001, "users", "pegasus", 1, 3, new TreeMap<>(), true, false, 5000),
-            new CheckpointRecord.SaveStarted(
+            new CheckpointRecord.CheckpointStarted(
                     CheckpointRun.begun(1001, 5100, "local", "backups", "/backups/5100/users", "users", 5100)),
-            new CheckpointRecord.SaveEnded(1001, 5100, 5200, "", 7, 700),
+            new CheckpointRecord.CheckpointEnded(1001, 5100, 5200, "", 7, 700),
             new ClusterRecord.FormatRaised(6),
             new CheckpointRecord.ScheduleSet(
                     1001,
@@ -92,22 +92,22 @@ class JournalEntryTest {
                             1000,
                             false,
                             "")),
-            new CheckpointRecord.SaveStarted(
+            new CheckpointRecord.CheckpointStarted(
                     CheckpointRun.begun(1001, 5400, "local", "backups", "/backups/5400/users", "users", 5400)
                             .scheduled()),
-            new CheckpointRecord.SavePaused(1001, 5400, true),
-            new CheckpointRecord.SaveEnded(1001, 5400, 5500, "", 7, 700),
-            new CheckpointRecord.SavesGivenUp(1001, List.of(5100L)),
-            new CheckpointRecord.SavesDeleted(1001, List.of(5100L)),
+            new CheckpointRecord.CheckpointPaused(1001, 5400, true),
+            new CheckpointRecord.CheckpointEnded(1001, 5400, 5500, "", 7, 700),
+            new CheckpointRecord.CheckpointsMarkedForDeletion(1001, List.of(5100L)),
+            new CheckpointRecord.CheckpointsDeleted(1001, List.of(5100L)),
             new CheckpointRecord.ScheduleSet(1001, null),
-            new CheckpointRecord.SaveStarted(CheckpointRun.begun(
+            new CheckpointRecord.CheckpointStarted(CheckpointRun.begun(
                             1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
                     .onTopOf(new AppCheckpoints(
                             1001,
                             List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false, null)),
                             null,
                             0))),
-            new CheckpointRecord.SaveEnded(1001, 5600, 5700, "the store is full", 0, 0),
+            new CheckpointRecord.CheckpointEnded(1001, 5600, 5700, "the store is full", 0, 0),
             new LoadRecord.LoadStarted(new LoadPlan(
                     5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800)),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Pausing())),
@@ -133,11 +133,11 @@ class JournalEntryTest {
                             7000)),
             new PartitionRecord.PartitionsSuspended(
                     List.of(new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2)))),
-            new CheckpointRecord.SaveStarted(
+            new CheckpointRecord.CheckpointStarted(
                     CheckpointRun.begun(1001, 6100, "local", "backups", "/backups/6100/users", "users", 6100)),
-            new CheckpointRecord.SaveCanceled(1001, 6100, 6200),
-            new CheckpointRecord.SaveVerified(1001, 5400, "0.sst: wrong MD5"),
-            new CheckpointRecord.SaveStarted(
+            new CheckpointRecord.CheckpointCanceled(1001, 6100, 6200),
+            new CheckpointRecord.CheckpointVerified(1001, 5400, "0.sst: wrong MD5"),
+            new CheckpointRecord.CheckpointStarted(
                     CheckpointRun.begun(1001, 6300, "local", "backups", "/backups/6300/users", "users", 6300)
                             .canceled(6400)),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.MinReplicaCountSet(1)),
@@ -241,8 +241,9 @@ class JournalEntryTest {
                 "NodeRegistered",
                 "PartitionsConfigured");
         Set<String> ofTheSecond = Set.of("ClusterRebuilt", "FormatRaised");
-        Set<String> ofTheFifth = Set.of("SaveStarted", "SaveEnded");
-        Set<String> ofTheSixth = Set.of("SavePaused", "ScheduleSet", "SavesGivenUp", "SavesDeleted");
+        Set<String> ofTheFifth = Set.of("CheckpointStarted", "CheckpointEnded");
+        Set<String> ofTheSixth =
+                Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
             if (record.toString().contains("Export[")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(8);
@@ -276,8 +277,8 @@ class JournalEntryTest {
                                                     || record.toString().contains("allowedSets=[")
                                                     || name.equals("NodeRackSet")
                                                     || name.equals("NodeDrainSet")
-                                                    || name.equals("SaveCanceled")
-                                                    || name.equals("SaveVerified")
+                                                    || name.equals("CheckpointCanceled")
+                                                    || name.equals("CheckpointVerified")
                                             ? 7
                                             : first);
         }

@@ -1,7 +1,7 @@
 package dev.sluice.replica.checkpoint;
 
 import dev.sluice.common.data.StoredValue;
-import dev.sluice.wire.internal.SaveOrder;
+import dev.sluice.wire.internal.CheckpointOrder;
 
 /**
  * What a replica remembers of its last upload, so that the next app checkpoint need not scan rows that have not changed.
@@ -10,9 +10,9 @@ import dev.sluice.wire.internal.SaveOrder;
  * @param expiryNow the time by which expired rows were omitted, in seconds since 2016
  * @param firstExpiry the earliest expiry time of the uploaded rows; {@link StoredValue#NEVER} if none expires
  */
-record CompletedUpload(SaveOrder order, String digest, long rows, long bytes, int expiryNow, int firstExpiry) {
+record CompletedUpload(CheckpointOrder order, String digest, long rows, long bytes, int expiryNow, int firstExpiry) {
     /** Whether a scan for the order would select the same rows, provided that no row has been written since. */
-    boolean isValidFor(SaveOrder next, int nextExpiryNow) {
+    boolean isValidFor(CheckpointOrder next, int nextExpiryNow) {
         return next.getParentEpoch() == order.getEpoch()
                 && next.isWithTombstones() == order.isWithTombstones()
                 && Integer.compareUnsigned(nextExpiryNow, expiryNow) >= 0
@@ -20,7 +20,7 @@ record CompletedUpload(SaveOrder order, String digest, long rows, long bytes, in
     }
 
     /** The same rows, uploaded for another order. */
-    CompletedUpload repeatedAs(SaveOrder next, String nextDigest) {
+    CompletedUpload repeatedAs(CheckpointOrder next, String nextDigest) {
         return new CompletedUpload(next, nextDigest, rows, bytes, expiryNow, firstExpiry);
     }
 }

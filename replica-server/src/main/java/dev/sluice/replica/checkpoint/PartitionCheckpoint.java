@@ -5,9 +5,9 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.wire.internal.SaveOrder;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
+import dev.sluice.wire.internal.CheckpointOrder;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public final class PartitionCheckpoint {
     private final AgreedClock clock;
     private final LongSupplier rowChanges;
     private final Runnable onReportChanged;
-    private @Nullable SaveOrder order;
+    private @Nullable CheckpointOrder order;
     private @Nullable UploadAttempt attempt;
     /** The rows that the attempt reads. */
     private @Nullable RowsVersion written;
@@ -72,8 +72,8 @@ public final class PartitionCheckpoint {
      *
      * @param preparedDecree this replica's last prepared decree
      */
-    public void onOrder(@Nullable SaveOrder wanted, long preparedDecree) {
-        SaveOrder before = order;
+    public void onOrder(@Nullable CheckpointOrder wanted, long preparedDecree) {
+        CheckpointOrder before = order;
         order = wanted;
         if (wanted == null) {
             end();
@@ -86,7 +86,7 @@ public final class PartitionCheckpoint {
     }
 
     private boolean isWritten() {
-        return attempt != null && attempt.report().getPhase() == SavePhase.WRITTEN;
+        return attempt != null && attempt.report().getPhase() == CheckpointPhase.WRITTEN;
     }
 
     /**
@@ -102,35 +102,35 @@ public final class PartitionCheckpoint {
             last = null;
             lastRows = null;
         }
-        SaveOrder wanted = order;
+        CheckpointOrder wanted = order;
         if (wanted == null) {
             return;
         }
         if (attempt != null
                 && written != null
                 && written.engine() != engine
-                && attempt.report().getPhase() != SavePhase.WRITTEN) {
+                && attempt.report().getPhase() != CheckpointPhase.WRITTEN) {
             end();
         }
         if (attempt == null && engine != null && appliedDecree >= decree && mayStart(wanted)) {
             begin(wanted, engine);
-        } else if (attempt != null && attempt.report().getPhase() == SavePhase.WAITING) {
+        } else if (attempt != null && attempt.report().getPhase() == CheckpointPhase.WAITING) {
             node.slots().review();
             if (attempt.failIfBlocked()) {
                 notifyProgress();
             }
         } else if (attempt != null
-                && attempt.report().getPhase() == SavePhase.WRITING
+                && attempt.report().getPhase() == CheckpointPhase.WRITING
                 && loop.nowMs() - reportedMs >= REPORT_MS) {
             notifyProgress();
         }
     }
 
-    private static boolean mayStart(SaveOrder order) {
+    private static boolean mayStart(CheckpointOrder order) {
         return !order.isPaused() && (order.isMarked() || !order.isSetMarked());
     }
 
-    private void begin(SaveOrder wanted, Engine engine) {
+    private void begin(CheckpointOrder wanted, Engine engine) {
         RowsVersion rows = new RowsVersion(engine, rowChanges.getAsLong());
         UploadAttempt next;
         try {
@@ -161,7 +161,7 @@ public final class PartitionCheckpoint {
     }
 
     /** Returns the progress; null if there is no order or the upload has not started. */
-    public @Nullable SaveReport report() {
+    public @Nullable CheckpointReport report() {
         UploadAttempt now = attempt;
         // A new leader restarts the attempt numbers, so report the running attempt under the number in its order.
         return now == null || order == null ? null : now.report().setAttempt(order.getAttempt());

@@ -18,10 +18,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.wire.internal.CheckpointOrder;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import dev.sluice.wire.internal.LoadedSet;
-import dev.sluice.wire.internal.SaveOrder;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -47,7 +47,7 @@ final class UploadAttempt {
     static final long HUNG_MS = 600_000;
 
     private final Gpid gpid;
-    private final SaveOrder order;
+    private final CheckpointOrder order;
     private final EngineSnapshot rows;
     private final long rowsTotal;
     private final @Nullable CompletedUpload unchanged;
@@ -58,7 +58,7 @@ final class UploadAttempt {
     private final StopSignal stop = new StopSignal();
     private final AtomicBoolean hasSnapshot = new AtomicBoolean(true);
     private final AtomicLong takenOver = new AtomicLong();
-    private volatile SaveReport report;
+    private volatile CheckpointReport report;
     /** Null until {@link #start} has asked for it. */
     private volatile TransferSlots.@Nullable Ticket slot;
 
@@ -76,7 +76,7 @@ final class UploadAttempt {
      */
     UploadAttempt(
             Gpid gpid,
-            SaveOrder order,
+            CheckpointOrder order,
             EngineSnapshot rows,
             long rowsTotal,
             @Nullable CompletedUpload unchanged,
@@ -93,7 +93,7 @@ final class UploadAttempt {
         this.node = node;
         this.clock = clock;
         this.onEnd = onEnd;
-        this.report = newReport(SavePhase.WAITING, 0, 0);
+        this.report = newReport(CheckpointPhase.WAITING, 0, 0);
     }
 
     /** Queues for a slot. An app's later partitions queue behind the first partitions of other apps. */
@@ -116,7 +116,7 @@ final class UploadAttempt {
             stop();
         } catch (Error e) {
             LOG.error("{}: cannot start a thread for app checkpoint {}", gpid, order.getEpoch(), e);
-            report = newReport(SavePhase.FAILED, 0, 0).setMessage(e.toString());
+            report = newReport(CheckpointPhase.FAILED, 0, 0).setMessage(e.toString());
             stop();
             onEnd.run();
         }
@@ -128,7 +128,7 @@ final class UploadAttempt {
 
     private void onProgress(long rowsDone, long bytesDone) {
         Objects.requireNonNull(slot).onProgress();
-        report = newReport(SavePhase.WRITING, rowsDone, bytesDone);
+        report = newReport(CheckpointPhase.WRITING, rowsDone, bytesDone);
     }
 
     /** Fails an attempt that waits behind hung uploads of its own app, because it would wait for ever. Returns true if it did. */
@@ -139,7 +139,7 @@ final class UploadAttempt {
         }
         rows.close();
         releaseSlot();
-        report = newReport(SavePhase.FAILED, 0, 0)
+        report = newReport(CheckpointPhase.FAILED, 0, 0)
                 .setMessage("earlier uploads of this app have been blocked on a block store for " + forMs / 60_000
                         + " minutes and occupy the app's upload slots: repair the store's mount or connection,"
                         + " or restart this server");
@@ -147,7 +147,7 @@ final class UploadAttempt {
     }
 
     /** The current progress. */
-    SaveReport report() {
+    CheckpointReport report() {
         return report;
     }
 
@@ -203,10 +203,10 @@ final class UploadAttempt {
                 LOG.info("{}: stopped the upload for app checkpoint {}: {}", gpid, order.getEpoch(), e.getMessage());
             } else {
                 LOG.warn("{}: upload failed for app checkpoint {}", gpid, order.getEpoch(), e);
-                report = newReport(SavePhase.FAILED, 0, 0).setMessage(String.valueOf(e.getMessage()));
+                report = newReport(CheckpointPhase.FAILED, 0, 0).setMessage(String.valueOf(e.getMessage()));
             }
         } catch (Error e) {
-            report = newReport(SavePhase.FAILED, 0, 0).setMessage(e.toString());
+            report = newReport(CheckpointPhase.FAILED, 0, 0).setMessage(e.toString());
             throw e;
         } finally {
             runBy(null);
@@ -248,7 +248,7 @@ final class UploadAttempt {
     /** Uses the cheapest strategy that works: reuse the parent checkpoint, reuse the loaded set, or write all rows. */
     private void write() throws IOException, SourceException, StoppedException {
         if (order.isMarked()) {
-            report = newReport(SavePhase.WRITING, 0, 0);
+            report = newReport(CheckpointPhase.WRITING, 0, 0);
             set().requireShared();
         }
         if (unchanged != null && unchanged.isValidFor(order, expiryNow()) && tryToRepeat(unchanged)) {
@@ -270,7 +270,7 @@ final class UploadAttempt {
     private boolean tryToRepeat(CompletedUpload last) throws IOException, SourceException, StoppedException {
         runBy(Thread.currentThread());
         stop.throwIfStopped();
-        report = newReport(SavePhase.WRITING, 0, 0);
+        report = newReport(CheckpointPhase.WRITING, 0, 0);
         try (PartitionSink sink = node.sinks()
                 .openUnchanged(
                         store(),
@@ -304,7 +304,8 @@ final class UploadAttempt {
         stop.throwIfStopped();
         sink.keep();
         completed = upload;
-        report = newReport(SavePhase.WRITTEN, upload.rows(), upload.bytes()).setManifestDigest(upload.digest());
+        report = newReport(CheckpointPhase.WRITTEN, upload.rows(), upload.bytes())
+                .setManifestDigest(upload.digest());
     }
 
     /** While the clocks disagree, expired rows are written too: they stay invisible after a restore. */
@@ -370,7 +371,7 @@ final class UploadAttempt {
         long count = 0;
         long bytes = 0;
         int unseen = 0;
-        report = newReport(SavePhase.WRITING, 0, 0);
+        report = newReport(CheckpointPhase.WRITING, 0, 0);
         try (PartitionSink sink = way.open(store());
                 EngineSnapshot.ForwardCursor cursor =
                         order.isWithTombstones() ? rows.cursorWithTombstones() : rows.cursorOfAll()) {
@@ -409,13 +410,13 @@ final class UploadAttempt {
         onProgress(0, 0);
     }
 
-    private SaveReport newReport(SavePhase phase, long rowsDone, long bytesDone) {
-        return new SaveReport()
+    private CheckpointReport newReport(CheckpointPhase phase, long rowsDone, long bytesDone) {
+        return new CheckpointReport()
                 .setEpoch(order.getEpoch())
                 .setAttempt(order.getAttempt())
                 .setPhase(phase)
                 .setRowsDone(rowsDone)
-                .setRowsTotal(phase == SavePhase.WRITTEN ? rowsDone : Math.max(rowsDone, rowsTotal))
+                .setRowsTotal(phase == CheckpointPhase.WRITTEN ? rowsDone : Math.max(rowsDone, rowsTotal))
                 .setBytesDone(bytesDone)
                 .setBytesTakenOver(takenOver.get());
     }

@@ -355,7 +355,7 @@ public final class Replica implements Applier.Listener {
         storedEpochs.onEnvs(directive.getApp().getEnvs());
         RoleName role = keeper.role().name();
         record.save(directive.getApp(), keeper.role().configuration().ballot());
-        replicaMaintenance.onSaveOrder(role, directive.getSave());
+        replicaMaintenance.onCheckpointOrder(role, directive.getCheckpoint());
         if (directive.isSetLoad() && !LoadWire.isKnown(directive.getLoad())) {
             LOG.warn(
                     "{}: this release does not recognize the order for load {}; the load's local state is unchanged",

@@ -106,7 +106,7 @@ public final class Reporter {
                 && slot.engine().history().isRecording()) {
             report.setHistorySinceMs(slot.engine().history().sinceMs());
         }
-        report.setSave(maintenance.save().report());
+        report.setCheckpoint(maintenance.save().report());
         if (!storedEpochs.reports().isEmpty()) {
             report.setKeptEpochs(storedEpochs.reports());
         }

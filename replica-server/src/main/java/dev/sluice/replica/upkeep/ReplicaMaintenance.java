@@ -15,7 +15,7 @@ import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.wire.internal.AppDescription;
-import dev.sluice.wire.internal.SaveOrder;
+import dev.sluice.wire.internal.CheckpointOrder;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +105,7 @@ public final class ReplicaMaintenance {
     }
 
     /** Handles the leader's order for an app checkpoint; null if there is none. */
-    public void onSaveOrder(RoleName role, @Nullable SaveOrder wanted) {
+    public void onCheckpointOrder(RoleName role, @Nullable CheckpointOrder wanted) {
         save.onOrder(isMember(role) ? wanted : null, history.prepared());
     }
 

@@ -22,10 +22,10 @@ import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.BeatReply;
+import dev.sluice.wire.internal.CheckpointOrder;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import dev.sluice.wire.internal.LoadedSet;
-import dev.sluice.wire.internal.SaveOrder;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -150,8 +150,8 @@ final class PartitionCheckpointTest {
         }
     }
 
-    private static SaveOrder order(long epoch, int attempt) {
-        return new SaveOrder(epoch, "store", "root", "app", attempt);
+    private static CheckpointOrder order(long epoch, int attempt) {
+        return new CheckpointOrder(epoch, "store", "root", "app", attempt);
     }
 
     private void put(String key, int expiry) {
@@ -167,7 +167,7 @@ final class PartitionCheckpointTest {
         }
     }
 
-    private SaveReport report() {
+    private CheckpointReport report() {
         return Objects.requireNonNull(save.report());
     }
 
@@ -208,7 +208,7 @@ final class PartitionCheckpointTest {
         put("b", 0);
         tick();
         assertThat(written).containsExactly("a", "b");
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
         assertThat(report().getRowsDone()).isEqualTo(2);
         assertThat(kept).isEqualTo(1);
     }
@@ -223,15 +223,15 @@ final class PartitionCheckpointTest {
         tick();
         assertThat(parents).containsExactly("root/5/app", "root/7/app", "root/7/app", "none");
         assertThat(written).containsExactly("a", "a");
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
     }
 
     /** Returns the keys that the checkpoint has read. */
-    private List<String> scannedBy(SaveOrder order) {
+    private List<String> scannedBy(CheckpointOrder order) {
         written.clear();
         save.onOrder(order, 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
         return written;
     }
 
@@ -311,15 +311,15 @@ final class PartitionCheckpointTest {
         failure = "permission denied";
         save.onOrder(order(7, 1), 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.FAILED);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.FAILED);
         assertThat(report().getMessage()).isEqualTo("permission denied");
         failure = "";
         save.onOrder(order(7, 1), 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.FAILED);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.FAILED);
         save.onOrder(order(7, 2), 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
         save.onOrder(order(7, 3), 0);
         tick();
         assertThat(written).containsExactly("a");
@@ -350,10 +350,10 @@ final class PartitionCheckpointTest {
         assertThat(kept).isZero();
         save.onOrder(order(7, 1), 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
         save.onOrder(order(7, 1).setPaused(true), 0);
         tick();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
         assertThat(kept).isEqualTo(1);
     }
 
@@ -368,7 +368,7 @@ final class PartitionCheckpointTest {
             waiting.remove().run();
         }
         assertThat(written).isEmpty();
-        assertThat(report().getPhase()).isEqualTo(SavePhase.WRITTEN);
+        assertThat(report().getPhase()).isEqualTo(CheckpointPhase.WRITTEN);
     }
 
     @Test
@@ -378,13 +378,13 @@ final class PartitionCheckpointTest {
         tick();
         time.advance(UploadAttempt.HUNG_MS - 1);
         tick();
-        assertThat(Objects.requireNonNull(save.report()).getPhase()).isEqualTo(SavePhase.WAITING);
+        assertThat(Objects.requireNonNull(save.report()).getPhase()).isEqualTo(CheckpointPhase.WAITING);
 
         time.advance(UploadAttempt.HUNG_MS);
         tick();
 
-        SaveReport report = Objects.requireNonNull(save.report());
-        assertThat(report.getPhase()).isEqualTo(SavePhase.FAILED);
+        CheckpointReport report = Objects.requireNonNull(save.report());
+        assertThat(report.getPhase()).isEqualTo(CheckpointPhase.FAILED);
         assertThat(report.getMessage()).contains("earlier uploads of this app have been blocked");
         assertThat(slots.waiting()).isEmpty();
     }

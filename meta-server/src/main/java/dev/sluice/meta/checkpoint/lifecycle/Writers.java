@@ -3,8 +3,8 @@ package dev.sluice.meta.checkpoint.lifecycle;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.meta.state.Configuration;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class Writers {
         private int attempt = 1;
         private int failures;
         private @Nullable HostPort writer;
-        private @Nullable SaveReport last;
+        private @Nullable CheckpointReport last;
         private String digest = "";
         private String failure = "";
         private long lastProgressAtMs;
@@ -55,7 +55,7 @@ public final class Writers {
         private boolean isStalled(long nowMs) {
             return !isPaused
                     && nowMs - lastProgressAtMs > standstillMs
-                    && (last == null || last.getPhase() == SavePhase.WRITING);
+                    && (last == null || last.getPhase() == CheckpointPhase.WRITING);
         }
 
         public int attempt() {
@@ -70,7 +70,7 @@ public final class Writers {
 
         /** The writer's latest report. */
         @Nullable
-        public SaveReport last() {
+        public CheckpointReport last() {
             return last;
         }
 
@@ -86,7 +86,7 @@ public final class Writers {
 
         /** The write rate, in bytes of keys and values; 0 unless the writer is writing. */
         public long bytesPerSecond() {
-            return last != null && last.getPhase() == SavePhase.WRITING
+            return last != null && last.getPhase() == CheckpointPhase.WRITING
                     ? (long) speed.perSecond().orElse(0)
                     : 0;
         }
@@ -106,12 +106,12 @@ public final class Writers {
     }
 
     /** Processes a member's report. Returns true if the partition was completed or its attempt failed. */
-    public boolean onReport(int index, HostPort node, SaveReport report, long nowMs) {
+    public boolean onReport(int index, HostPort node, CheckpointReport report, long nowMs) {
         Partition partition = partitions[index];
         if (report.getEpoch() != epoch || !partition.digest.isEmpty()) {
             return false;
         }
-        if (report.getPhase() == SavePhase.WRITTEN && report.getManifestDigest() != null) {
+        if (report.getPhase() == CheckpointPhase.WRITTEN && report.getManifestDigest() != null) {
             // Accept a completed partition from any member, not only from the assigned writer.
             partition.digest = report.getManifestDigest();
             partition.writer = node;
@@ -133,7 +133,7 @@ public final class Writers {
         if (nowMs - measuredMs >= MEASURED_MS) {
             measure(nowMs);
         }
-        if (report.getPhase() != SavePhase.FAILED) {
+        if (report.getPhase() != CheckpointPhase.FAILED) {
             return false;
         }
         partition.failures++;
@@ -144,12 +144,12 @@ public final class Writers {
 
     private void measure(long nowMs) {
         measuredMs = nowMs;
-        rows.record(nowMs, (double) sum(SaveReport::getRowsDone));
-        bytes.record(nowMs, (double) sum(SaveReport::getBytesDone));
+        rows.record(nowMs, (double) sum(CheckpointReport::getRowsDone));
+        bytes.record(nowMs, (double) sum(CheckpointReport::getBytesDone));
     }
 
     /** Sums a figure over the writers' latest reports. */
-    public long sum(ToLongFunction<SaveReport> figure) {
+    public long sum(ToLongFunction<CheckpointReport> figure) {
         return Arrays.stream(partitions)
                 .flatMap(partition -> Stream.ofNullable(partition.last))
                 .mapToLong(figure)
@@ -164,7 +164,9 @@ public final class Writers {
     /** The estimated time left; empty while there is no progress, or until every writer has reported its total. */
     public OptionalLong secondsLeft() {
         boolean isKnown = Arrays.stream(partitions).allMatch(partition -> partition.last != null);
-        return isKnown && !isPaused ? rows.secondsUntil((double) sum(SaveReport::getRowsTotal)) : OptionalLong.empty();
+        return isKnown && !isPaused
+                ? rows.secondsUntil((double) sum(CheckpointReport::getRowsTotal))
+                : OptionalLong.empty();
     }
 
     /** Pauses or resumes writing. Completed partitions are kept; unfinished partitions start over. */

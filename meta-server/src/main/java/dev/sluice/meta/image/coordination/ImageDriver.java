@@ -10,9 +10,9 @@ import dev.sluice.meta.image.coordination.ImageController.TaskVerdict;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
-import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
-import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
-import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.ImageRecord.ImageAbandoned;
+import dev.sluice.meta.state.ImageRecord.ImageRequested;
+import dev.sluice.meta.state.ImageRecord.ImageWritten;
 import dev.sluice.meta.state.MetaImages;
 import dev.sluice.meta.state.MetaImages.Task;
 import dev.sluice.meta.state.MetaRecord;
@@ -156,7 +156,7 @@ public final class ImageDriver implements StateListener {
                 return Decision.reply(known.task());
             }
             Task task = new Task(known.lastTask() + 1, member, wallMs);
-            return Decision.record(task, new CheckpointAsked(task.id(), member, wallMs));
+            return Decision.record(task, new ImageRequested(task.id(), member, wallMs));
         });
     }
 
@@ -167,11 +167,11 @@ public final class ImageDriver implements StateListener {
         TaskVerdict ruling =
                 ImageController.evaluate(own.findBegan(task.id()).orElse(null), answer, loop.nowMs() - heardMs);
         if (ruling instanceof TaskVerdict.Made made) {
-            end(task, new CheckpointMade(task.id(), made.index(), made.digest(), made.bytes(), loop.wallMs()));
+            end(task, new ImageWritten(task.id(), made.index(), made.digest(), made.bytes(), loop.wallMs()));
         } else if (ruling instanceof TaskVerdict.GiveUp gone) {
             LOG.warn("{} failed to write a meta image: {}. Trying another member", task.member(), gone.why());
             wanted = true;
-            end(task, new CheckpointGivenUp(task.id(), gone.why(), loop.wallMs()));
+            end(task, new ImageAbandoned(task.id(), gone.why(), loop.wallMs()));
         }
     }
 
@@ -220,28 +220,30 @@ public final class ImageDriver implements StateListener {
 
     /** Requests an image now from {@code member}, or from any suitable member if null. Completes with an error or "". Thread-safe. */
     CompletableFuture<String> checkpoint(@Nullable HostPort member) {
-        CompletableFuture<String> said = new CompletableFuture<>();
+        CompletableFuture<String> refusal = new CompletableFuture<>();
         loop.execute(() -> {
             MetaState state = leader.state();
             Task task = state.images().task();
             if (term == 0) {
-                said.complete("this server is not the meta leader");
+                refusal.complete("this server is not the meta leader");
             } else if (state.format() < SINCE) {
-                said.complete("the cluster writes format version " + state.format()
+                refusal.complete("the cluster writes format version " + state.format()
                         + ", but meta images require version " + SINCE);
             } else if (task != null) {
-                said.complete("");
+                refusal.complete("");
             } else if (member == null) {
                 wanted = true;
-                said.complete("");
+                refusal.complete("");
             } else if (!member.equals(self) && !others.get().contains(member)) {
-                said.complete(member + " is not in the meta group, whose members are " + self + " and " + others.get());
+                refusal.complete(
+                        member + " is not in the meta group, whose members are " + self + " and " + others.get());
             } else {
                 var unused = assignTask(member)
-                        .whenComplete((given, failure) -> said.complete(failure == null ? "" : failure.getMessage()));
+                        .whenComplete(
+                                (given, failure) -> refusal.complete(failure == null ? "" : failure.getMessage()));
             }
         });
-        return said;
+        return refusal;
     }
 
     /** The current status of all members that respond. Thread-safe. */

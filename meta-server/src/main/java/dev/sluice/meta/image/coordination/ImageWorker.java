@@ -8,9 +8,9 @@ import dev.sluice.meta.image.coordination.ImageController.TaskStartState;
 import dev.sluice.meta.leader.JournalPosition;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
-import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
-import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
-import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.ImageRecord.ImageAbandoned;
+import dev.sluice.meta.state.ImageRecord.ImageRequested;
+import dev.sluice.meta.state.ImageRecord.ImageWritten;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
@@ -90,17 +90,17 @@ public final class ImageWorker implements StateListener {
     @Override
     public void onCommitted(MetaState before, MetaState after, List<MetaRecord> records) {
         for (MetaRecord record : records) {
-            if (record instanceof CheckpointAsked asked) {
+            if (record instanceof ImageRequested asked) {
                 task = new Task(asked.task(), leader.applied(), after);
-            } else if (record instanceof CheckpointGivenUp) {
+            } else if (record instanceof ImageAbandoned) {
                 task = null;
-            } else if (record instanceof CheckpointMade made) {
+            } else if (record instanceof ImageWritten made) {
                 onMade(made);
             }
         }
     }
 
-    private void onMade(CheckpointMade made) {
+    private void onMade(ImageWritten made) {
         Task ended = task;
         task = null;
         if (ended != null && ended.id == made.task()) {

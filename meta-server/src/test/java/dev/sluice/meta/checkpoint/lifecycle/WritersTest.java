@@ -6,8 +6,8 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.Configuration;
-import dev.sluice.wire.internal.SavePhase;
-import dev.sluice.wire.internal.SaveReport;
+import dev.sluice.wire.internal.CheckpointPhase;
+import dev.sluice.wire.internal.CheckpointReport;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -33,8 +33,8 @@ final class WritersTest {
         return writers.partition(0).writer();
     }
 
-    private SaveReport report(SavePhase phase) {
-        return new SaveReport()
+    private CheckpointReport report(CheckpointPhase phase) {
+        return new CheckpointReport()
                 .setEpoch(EPOCH)
                 .setAttempt(writers.partition(0).attempt())
                 .setPhase(phase)
@@ -64,7 +64,7 @@ final class WritersTest {
         HostPort before = Objects.requireNonNull(choose(all, A, B, C));
         for (int failures = 1; failures <= Writers.FAILURES_MAX; failures++) {
             assertThat(writers.failure()).isEmpty();
-            assertThat(writers.onReport(0, before, report(SavePhase.FAILED), nowMs))
+            assertThat(writers.onReport(0, before, report(CheckpointPhase.FAILED), nowMs))
                     .isTrue();
             HostPort next = Objects.requireNonNull(choose(all, A, B, C));
             assertThat(next).isNotEqualTo(before).isNotEqualTo(A);
@@ -78,10 +78,10 @@ final class WritersTest {
         Configuration all = members(A, B, C);
         HostPort first = Objects.requireNonNull(choose(all, A, B, C));
         nowMs += STANDSTILL_MS;
-        writers.onReport(0, first, report(SavePhase.WRITING).setBytesDone(1), nowMs);
+        writers.onReport(0, first, report(CheckpointPhase.WRITING).setBytesDone(1), nowMs);
         nowMs += STANDSTILL_MS;
         assertThat(choose(all, A, B, C)).isEqualTo(first);
-        writers.onReport(0, first, report(SavePhase.WRITING).setBytesDone(1), nowMs);
+        writers.onReport(0, first, report(CheckpointPhase.WRITING).setBytesDone(1), nowMs);
         nowMs++;
         assertThat(choose(all, A, B, C)).isNotEqualTo(first);
     }
@@ -92,7 +92,7 @@ final class WritersTest {
         Configuration all = members(A, B, C);
         HostPort writer = Objects.requireNonNull(choose(all, A, B, C));
         for (int files = 1; files < 4; files++) {
-            writers.onReport(0, writer, report(SavePhase.WRITING).setBytesTakenOver(files), nowMs);
+            writers.onReport(0, writer, report(CheckpointPhase.WRITING).setBytesTakenOver(files), nowMs);
             nowMs += STANDSTILL_MS;
             assertThat(choose(all, A, B, C)).isEqualTo(writer);
         }
@@ -101,7 +101,7 @@ final class WritersTest {
     @Test
     void oldFailureDoesNotAffectTheNextAttempt() {
         HostPort writer = Objects.requireNonNull(choose(members(A, B), A, B));
-        SaveReport failed = report(SavePhase.FAILED);
+        CheckpointReport failed = report(CheckpointPhase.FAILED);
         writers.onReport(0, writer, failed, nowMs);
         choose(members(A, B), A, B);
         assertThat(writers.onReport(0, writer, failed, nowMs)).isFalse();
@@ -112,7 +112,7 @@ final class WritersTest {
     void resultOfAnyMemberIsAccepted() {
         choose(members(A, B), A, B);
         assertThat(writers.written()).isEmpty();
-        assertThat(writers.onReport(0, C, report(SavePhase.WRITTEN).setAttempt(9), nowMs))
+        assertThat(writers.onReport(0, C, report(CheckpointPhase.WRITTEN).setAttempt(9), nowMs))
                 .isTrue();
         assertThat(writers.written()).contains(List.of("digest"));
         assertThat(writers.choose(List.of(members(A, B)), node -> false, nowMs)).isEmpty();
@@ -123,11 +123,14 @@ final class WritersTest {
     void writerIsNotReplacedWhilePaused() {
         HostPort writer = choose(members(A, B, C), A, B, C);
         writers.onReport(
-                0, Objects.requireNonNull(writer), report(SavePhase.WRITING).setRowsDone(5), nowMs);
+                0,
+                Objects.requireNonNull(writer),
+                report(CheckpointPhase.WRITING).setRowsDone(5),
+                nowMs);
         writers.pause(true, nowMs);
         nowMs += 2 * STANDSTILL_MS;
         assertThat(choose(members(A, B, C), A, B, C)).isEqualTo(writer);
-        assertThat(writers.sum(SaveReport::getRowsDone)).isZero();
+        assertThat(writers.sum(CheckpointReport::getRowsDone)).isZero();
         writers.pause(false, nowMs);
         assertThat(choose(members(A, B, C), A, B, C)).isEqualTo(writer);
         nowMs += STANDSTILL_MS + 1;
@@ -139,7 +142,7 @@ final class WritersTest {
         HostPort writer = Objects.requireNonNull(choose(members(A, B), A, B));
         assertThat(writers.secondsLeft()).isEmpty();
         for (int second = 0; second <= 4; second++) {
-            SaveReport report = report(SavePhase.WRITING)
+            CheckpointReport report = report(CheckpointPhase.WRITING)
                     .setRowsDone(10L * second)
                     .setRowsTotal(100)
                     .setBytesDone(1_000L * second);

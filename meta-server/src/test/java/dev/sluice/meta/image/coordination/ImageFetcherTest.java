@@ -21,8 +21,8 @@ import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.FunctionLevel;
-import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
-import dev.sluice.meta.state.ImageRecord.CheckpointMade;
+import dev.sluice.meta.state.ImageRecord.ImageRequested;
+import dev.sluice.meta.state.ImageRecord.ImageWritten;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.internal.MetaImageReply;
@@ -95,7 +95,7 @@ class ImageFetcherTest {
                 new ClusterCreated("c-1", 3, FunctionLevel.STEADY),
                 new AppCreated(1, "orders", "pegasus", 4, 3, Collections.emptySortedMap(), true, false, 1),
                 new AppEnvsChanged(1, new TreeMap<>(Map.of("note", "n".repeat(2 << 20))), List.of()),
-                new CheckpointAsked(1, WRITER, 5));
+                new ImageRequested(1, WRITER, 5));
         MetaState state = MetaState.EMPTY.replay(records);
         Image image = theirs.write(1, 9, state);
 
@@ -109,7 +109,7 @@ class ImageFetcherTest {
         submit(leader, records.get(0));
         submit(leader, new FormatRaised(3));
         records.subList(1, records.size()).forEach(record -> submit(leader, record));
-        submit(leader, new CheckpointMade(1, 9, image.digest(), image.bytes(), 6));
+        submit(leader, new ImageWritten(1, 9, image.digest(), image.bytes(), 6));
         new ImageFetcher(
                         time,
                         leader,

@@ -12,8 +12,8 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.FunctionLevel;
-import dev.sluice.meta.state.ImageRecord.CheckpointAsked;
-import dev.sluice.meta.state.ImageRecord.CheckpointGivenUp;
+import dev.sluice.meta.state.ImageRecord.ImageAbandoned;
+import dev.sluice.meta.state.ImageRecord.ImageRequested;
 import dev.sluice.meta.state.MetaRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,8 +53,8 @@ class RestartEstimateTest {
         assertThat(forecast.failedAtSeconds(MEMBER)).isZero();
 
         for (int task = 1; task <= 2; task++) {
-            record(new CheckpointAsked(task, MEMBER, 1_000));
-            record(new CheckpointGivenUp(task, "its disk is full", 2_000L * task));
+            record(new ImageRequested(task, MEMBER, 1_000));
+            record(new ImageAbandoned(task, "its disk is full", 2_000L * task));
             assertThat(forecast.failedAtSeconds(MEMBER)).isEqualTo(2.0 * task);
         }
         assertThat(failed).as("each has one meter").containsExactly(MEMBER);
