@@ -180,6 +180,11 @@ final class ArchitectureTest {
             .ignoreDependency(FORWARDERS, DescribedPredicate.alwaysTrue())
             .ignoreDependency(RowFormat.class, RowReaders.class);
 
+    /** A subpackage counts as part of its parent here, so that it cannot hide a cycle. */
+    @ArchTest
+    static final ArchRule REPLICA_PACKAGES_FORM_NO_CYCLES =
+            slices().matching("dev.sluice.replica.(*)..").should().beFreeOfCycles();
+
     @ArchTest
     static final ArchRule REPLICA_PACKAGES_ARE_LAYERED = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
@@ -191,6 +196,12 @@ final class ArchitectureTest {
             .definedBy("dev.sluice.replica.learn")
             .layer("upkeep")
             .definedBy("dev.sluice.replica.upkeep")
+            .layer("epoch")
+            .definedBy("dev.sluice.replica.epoch..")
+            .layer("load")
+            .definedBy("dev.sluice.replica.load")
+            .layer("admin")
+            .definedBy("dev.sluice.replica.admin")
             .layer("driver")
             .definedBy("dev.sluice.replica.driver")
             .layer("lifecycle")
@@ -203,8 +214,14 @@ final class ArchitectureTest {
             .mayOnlyAccessLayers("storage", "rpc")
             .whereLayer("upkeep")
             .mayOnlyAccessLayers("storage")
+            .whereLayer("epoch")
+            .mayOnlyAccessLayers("storage", "rpc")
+            .whereLayer("load")
+            .mayOnlyAccessLayers("driver")
+            .whereLayer("admin")
+            .mayNotBeAccessedByAnyLayer()
             .whereLayer("driver")
-            .mayOnlyAccessLayers("learn", "upkeep", "storage", "rpc")
+            .mayOnlyAccessLayers("epoch", "learn", "upkeep", "storage", "rpc")
             .whereLayer("lifecycle")
             .mayOnlyAccessLayers("driver", "upkeep", "storage", "rpc");
 

@@ -73,11 +73,11 @@ final class DiskThreads implements AutoCloseable {
     }
 
     private static void checkForSlowWrites(Threads of, long nowMs) {
-        String news = of.slowWrites().check(nowMs, of.logs().waitedMs());
-        if (news != null && of.slowWrites().isSlow()) {
-            LOG.warn("{}", news);
-        } else if (news != null) {
-            LOG.info("{}", news);
+        String change = of.slowWrites().check(nowMs, of.logs().waitedMs());
+        if (change != null && of.slowWrites().isSlow()) {
+            LOG.warn("{}", change);
+        } else if (change != null) {
+            LOG.info("{}", change);
         }
     }
 

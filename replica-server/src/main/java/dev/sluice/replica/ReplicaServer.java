@@ -43,6 +43,10 @@ import dev.sluice.common.security.OpenAccessWarning;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.time.ThreadEventLoop;
+import dev.sluice.replica.admin.AppEnvLookup;
+import dev.sluice.replica.admin.PegasusReplicaMetrics;
+import dev.sluice.replica.admin.ReplicaRoutes;
+import dev.sluice.replica.admin.ReplicaServerMetrics;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
@@ -143,11 +147,11 @@ public final class ReplicaServer implements AutoCloseable {
                 DataDirectories.open(files, wanted, config.get(ReplicaOptions.DISK_AVAILABLE_PERCENT_MIN), openFiles);
         NodeIdentity identity = NodeIdentity.startIncarnation(
                 files, disks.usable().stream().map(DataDirectory::path).toList(), clock.wallMs());
-        Supplier<ServerIdentity> greeting =
+        Supplier<ServerIdentity> serverIdentity =
                 () -> new ServerIdentity(identity.clusterId(), address, identity.incarnation(), identity.format());
         RpcIo io = closeOnShutdown(RpcIo.start("replica-io-" + address.port(), 2));
         NettyRpcClient rpc =
-                closeOnShutdown(new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections()));
+                closeOnShutdown(new NettyRpcClient(io, serverIdentity, RpcLimits.DEFAULT, tls.forOwnConnections()));
         FaultPoints faults = FaultPoints.of(
                 Stream.concat(RocksEngineFactory.faultPoints().stream(), NodeLoads.faultPoints().stream())
                         .toList(),
@@ -235,13 +239,13 @@ public final class ReplicaServer implements AutoCloseable {
         AccessDenialLog denials = new AccessDenialLog();
         metrics.counter("denied_calls", "Calls rejected because the caller is not authorized.", denials::count);
         RpcAuthorizer guard = RpcAuthorizer.of(config, access, new AppEnvLookup(wired.replicas()), denials);
-        PortServices faces = new PortServices(
+        PortServices portServices = new PortServices(
                 new HttpService(routes, commandThreads, HttpLimits.DEFAULT, access, denials),
                 metrics::ofTaskCode,
                 tls,
                 guard);
-        closeOnShutdown(
-                NettyRpcServer.start(io, own.listenIp(), address.port(), handlers, greeting, RpcLimits.DEFAULT, faces));
+        closeOnShutdown(NettyRpcServer.start(
+                io, own.listenIp(), address.port(), handlers, serverIdentity, RpcLimits.DEFAULT, portServices));
         disks.usable().forEach(disk -> AddressFile.write(disk.path(), own));
         OpenAccessWarning.warn(own.listenIp(), address, tls, access);
         stream = closeOnShutdown(wired.stream());

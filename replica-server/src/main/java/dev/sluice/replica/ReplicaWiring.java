@@ -12,6 +12,9 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.common.time.LocalTimeZone;
+import dev.sluice.replica.admin.DiskInfoHandler;
+import dev.sluice.replica.admin.ReplicaCommands;
+import dev.sluice.replica.admin.ReplicaInfoHandlers;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.compaction.ManualCompaction;
@@ -103,7 +106,8 @@ public record ReplicaWiring(
     /** Registers the handlers. Nothing runs until the replicas are opened and the stream is started. */
     public static ReplicaWiring wire(Config config, World world, RpcHandlers handlers) {
         // Transfers are throttled at the receiver, which also limits the sender's disk reads.
-        LearnerCheckpointStore shelf = new LearnerCheckpointStore(world.files(), world.clock(), Throttle.NONE);
+        LearnerCheckpointStore checkpointStore =
+                new LearnerCheckpointStore(world.files(), world.clock(), Throttle.NONE);
         StopSignal closing = new StopSignal();
         Throttle throttle = bytes -> {
             try {
@@ -134,7 +138,7 @@ public record ReplicaWiring(
                         config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
                         world.throttle().budget()::tryAcquire),
                 new CorruptionTracker(world.clock()),
-                shelf,
+                checkpointStore,
                 new CheckpointDownloader(
                         world.rpc(),
                         world.files(),
@@ -174,7 +178,8 @@ public record ReplicaWiring(
                 node,
                 config.get(ReplicaOptions.REPORT_ALL_MS));
         node.connect(replicas, stream);
-        GroupHandlers.register(handlers, replicas, shelf, world.loads().relayServer()::read, world.reads());
+        GroupHandlers.register(
+                handlers, replicas, checkpointStore, world.loads().relayServer()::read, world.reads());
         AtomicBoolean deniesClients = new AtomicBoolean(config.get(ReplicaOptions.DENY_CLIENTS));
         config.onChange(ReplicaOptions.DENY_CLIENTS, deniesClients::set);
         ClientHandlers clients = ClientHandlers.register(
@@ -194,12 +199,7 @@ public record ReplicaWiring(
         ReplicaInfoHandlers.register(handlers, replicas, world.disks());
         world.loads().registerCommands(world.commands(), config);
         world.throttle().registerCommands(world.commands());
-        world.commands()
-                .register(DigestCommand.NAME, DigestCommand.HELP, new DigestCommand(replicas, world.clock())::answer);
-        world.commands()
-                .register(GenerationsCommand.NAME, GenerationsCommand.HELP, new GenerationsCommand(replicas)::answer);
-        world.commands().register(ScrubCommand.NAME, ScrubCommand.HELP, new ScrubCommand(replicas)::answer);
-        ReplicaCommands.register(world.commands(), replicas, world.self());
+        ReplicaCommands.register(world.commands(), replicas, world.self(), world.clock());
         world.commands().registerBoolean("replica.deny-client", config, ReplicaOptions.DENY_CLIENTS);
         world.throttle().start(world.control());
         world.loads().reviewCrashes(world.control(), lease::isValid);
@@ -208,7 +208,7 @@ public record ReplicaWiring(
             schedulePeriodically(
                     DISKS_MS, world.control(), maintenance, () -> world.disks().check(disk));
             schedulePeriodically(HOUSEKEEPING_MS, world.control(), maintenance, () -> {
-                shelf.expire(disk.path());
+                checkpointStore.expire(disk.path());
                 clients.expireScans(gpid -> isStoredIn(disk, replicas.find(gpid)));
             });
         }

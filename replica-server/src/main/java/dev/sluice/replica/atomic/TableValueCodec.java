@@ -22,9 +22,9 @@ public record TableValueCodec(ValueFormat format, int defaultTtlSeconds) {
 
     /** Returns the stored value, or null if it has expired. */
     public byte @Nullable [] live(byte @Nullable [] stored, long wallMs) {
-        boolean there =
+        boolean isLive =
                 stored != null && !StoredValue.isExpired(format.expireTsSeconds(stored), StoredValue.expiryNow(wallMs));
-        return there ? stored : null;
+        return isLive ? stored : null;
     }
 
     /** Extracts the user data. */

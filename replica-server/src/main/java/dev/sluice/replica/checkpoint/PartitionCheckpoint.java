@@ -48,7 +48,7 @@ public final class PartitionCheckpoint {
      *
      * @param directory for temporary files
      * @param rowChanges grows with every write and publish that is applied
-     * @param onNews runs on the loop when {@link #report} has changed
+     * @param onReportChanged runs on the loop when {@link #report} has changed
      */
     public PartitionCheckpoint(
             Gpid gpid,
@@ -57,14 +57,14 @@ public final class PartitionCheckpoint {
             NodeCheckpoints node,
             AgreedClock clock,
             LongSupplier rowChanges,
-            Runnable onNews) {
+            Runnable onReportChanged) {
         this.gpid = gpid;
         this.loop = loop;
         this.directory = directory;
         this.node = node;
         this.clock = clock;
         this.rowChanges = rowChanges;
-        this.onReportChanged = onNews;
+        this.onReportChanged = onReportChanged;
     }
 
     /**

@@ -318,9 +318,9 @@ final class UploadAttempt {
         return expiry == StoredValue.NEVER || StoredValue.isExpired(other, expiry) ? other : expiry;
     }
 
-    private boolean tryToWrite(String older, SinkOpener way) throws IOException, SourceException, StoppedException {
+    private boolean tryToWrite(String older, SinkOpener opener) throws IOException, SourceException, StoppedException {
         try {
-            write(way);
+            write(opener);
             return true;
         } catch (UnfitParentException e) {
             LOG.info(
@@ -362,7 +362,7 @@ final class UploadAttempt {
                 : StoredValue.of(StoredValue.expireTsSeconds(value), 0, StoredValue.userData(value));
     }
 
-    private void write(SinkOpener way) throws IOException, SourceException, StoppedException {
+    private void write(SinkOpener opener) throws IOException, SourceException, StoppedException {
         runBy(Thread.currentThread());
         stop.throwIfStopped();
         int expiryNow = expiryNow();
@@ -372,7 +372,7 @@ final class UploadAttempt {
         long bytes = 0;
         int unseen = 0;
         report = newReport(CheckpointPhase.WRITING, 0, 0);
-        try (PartitionSink sink = way.open(store());
+        try (PartitionSink sink = opener.open(store());
                 EngineSnapshot.ForwardCursor cursor =
                         order.isWithTombstones() ? rows.cursorWithTombstones() : rows.cursorOfAll()) {
             try {

@@ -131,8 +131,8 @@ public final class ManualCompaction {
             try {
                 mark = compact(engine, order, trigger);
             } finally {
-                CompactionMark noted = mark;
-                loop.execute(() -> onEnded(noted));
+                CompactionMark recorded = mark;
+                loop.execute(() -> onEnded(recorded));
             }
         });
     }
@@ -159,13 +159,13 @@ public final class ManualCompaction {
         }
     }
 
-    private void onEnded(@Nullable CompactionMark noted) {
+    private void onEnded(@Nullable CompactionMark recorded) {
         running = false;
-        if (noted == null) {
+        if (recorded == null) {
             notBeforeMs = loop.nowMs() + RETRY_MS;
         } else {
             periodicWaits = false;
-            done = noted;
+            done = recorded;
             doneTookMs = Math.max(1, loop.wallMs() - view.startedAtMs());
             LOG.info("{}: manual compaction finished in {} ms", gpid, doneTookMs);
         }

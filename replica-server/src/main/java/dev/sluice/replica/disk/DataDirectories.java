@@ -33,7 +33,7 @@ public final class DataDirectories {
     private final FileDescriptorBudget openFiles;
     private final List<DataDirectory> usable;
     private final Map<DataDirectory, DiskSpaceReservations> ledgers = new ConcurrentHashMap<>();
-    private final Map<DataDirectory, DiskHeadroom> rooms = new ConcurrentHashMap<>();
+    private final Map<DataDirectory, DiskHeadroom> headrooms = new ConcurrentHashMap<>();
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
@@ -163,9 +163,9 @@ public final class DataDirectories {
         if (status.trouble() != null) {
             return directory + ": " + status.trouble();
         }
-        DiskHeadroom room = headroom(directory);
-        long unflushed = room.unflushedBytes();
-        return room.isExhausted()
+        DiskHeadroom headroom = headroom(directory);
+        long unflushed = headroom.unflushedBytes();
+        return headroom.isExhausted()
                 ? directory + ": " + status.availableBytes() + " of " + status.capacityBytes() + " bytes are free"
                         + (unflushed == 0 ? "" : ", " + unflushed + " of them reserved for unflushed rows")
                         + ", expected at least " + availablePercentMin + " %"
@@ -179,11 +179,13 @@ public final class DataDirectories {
 
     /** Bytes in the logs of all replicas that no flush has made durable yet: a restart replays them. */
     public long unflushedBytes() {
-        return rooms.values().stream().mapToLong(DiskHeadroom::unflushedBytes).sum();
+        return headrooms.values().stream()
+                .mapToLong(DiskHeadroom::unflushedBytes)
+                .sum();
     }
 
     private DiskHeadroom headroom(DataDirectory directory) {
-        return rooms.computeIfAbsent(directory, each -> new DiskHeadroom());
+        return headrooms.computeIfAbsent(directory, each -> new DiskHeadroom());
     }
 
     /** Returns the space reservations of downloads and learning on the path's disk. */
@@ -272,8 +274,8 @@ public final class DataDirectories {
 
     private void measure(DataDirectory directory, @Nullable String trouble) {
         DiskStatus measured;
-        DiskHeadroom room = headroom(directory);
-        long appendedBefore = room.startMeasurement();
+        DiskHeadroom headroom = headroom(directory);
+        long appendedBefore = headroom.startMeasurement();
         try {
             measured = new DiskStatus(
                     directory, files.totalBytes(directory.path()), files.usableBytes(directory.path()), trouble);
@@ -284,7 +286,7 @@ public final class DataDirectories {
             }
             measured = new DiskStatus(directory, 0, 0, trouble == null ? "cannot determine free space: " + e : trouble);
         }
-        room.finishMeasurement(measured.headroomBytes(availablePercentMin), appendedBefore);
+        headroom.finishMeasurement(measured.headroomBytes(availablePercentMin), appendedBefore);
         synchronized (this) {
             statuses.put(directory, measured);
         }

@@ -79,8 +79,8 @@ final class ClientWrites {
     }
 
     /** Evaluates a batch, unless the requesting role has ended and so has already rejected the writes. */
-    void evaluate(Role asker, List<Write> round, Engine engine) {
-        if (replica.isClosed() || replica.role() != asker) {
+    void evaluate(Role requester, List<Write> round, Engine engine) {
+        if (replica.isClosed() || replica.role() != requester) {
             return;
         }
         List<Write> evaluated;
@@ -91,7 +91,7 @@ final class ClientWrites {
             replica.fail("rows cannot be read: " + e.getMessage());
             return;
         }
-        replica.perform(asker.onEvaluated(evaluated, loop.nowMs()));
+        replica.perform(requester.onEvaluated(evaluated, loop.nowMs()));
     }
 
     void mark(Mark mark, BiConsumer<@Nullable Long, ErrorCode> done) {

@@ -1,9 +1,9 @@
 package dev.sluice.replica.driver;
 
-import dev.sluice.replica.epoch.EpochSnapshots;
 import dev.sluice.replica.mutation.Change.Publish;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.EpochSnapshots;
 import dev.sluice.wire.internal.LoadDirective;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -19,20 +19,21 @@ final class CommittedReads {
     private static final String ENV = "replica.read_epoch";
 
     private final EngineSlot slot;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final Supplier<ReplicaView> view;
     private final Runnable onReportChanged;
-    private @Nullable PartitionDirective told;
+    private @Nullable PartitionDirective lastDirective;
     private boolean readsCommitted;
     /** The last publish applied since the replica was opened. */
     private @Nullable Publish published;
 
-    /** Creates the component; {@code onNews} runs when there is a new substitute to report. */
-    CommittedReads(EngineSlot slot, History history, Supplier<ReplicaView> view, Runnable onNews) {
+    /** Creates the component; {@code onReportChanged} runs when there is a new substitute to report. */
+    CommittedReads(
+            EngineSlot slot, RecentMutations recentMutations, Supplier<ReplicaView> view, Runnable onReportChanged) {
         this.slot = slot;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.view = view;
-        this.onReportChanged = onNews;
+        this.onReportChanged = onReportChanged;
     }
 
     /** Called before readers see the directive's envs, so that there is no moment without rows. */
@@ -41,7 +42,7 @@ final class CommittedReads {
             return;
         }
         boolean didReadCommitted = readsCommitted;
-        told = directive;
+        lastDirective = directive;
         readsCommitted = "committed".equals(directive.getApp().getEnvs().get(ENV));
         slot.epochs().setHoldsCommitted(readsCommitted);
         if (readsCommitted && !didReadCommitted && isServing()) {
@@ -61,7 +62,7 @@ final class CommittedReads {
     /** Takes or drops the substitute after anything has changed. */
     void refresh() {
         EpochSnapshots snapshots = slot.epochs();
-        PartitionDirective directive = told;
+        PartitionDirective directive = lastDirective;
         if (!readsCommitted || !view.get().isPrimary()) {
             snapshots.dropSubstitute();
             return;
@@ -87,7 +88,7 @@ final class CommittedReads {
         long loadId = publishingLoadId(directive);
         return loadId != Long.MAX_VALUE
                 && !slot.epochs().isCommitted(directive.getLoad().getEpoch())
-                && (history.mayPublishAfter(slot.appliedDecree(), loadId) || slot.publishedLoadId() >= loadId);
+                && (recentMutations.mayPublishAfter(slot.appliedDecree(), loadId) || slot.publishedLoadId() >= loadId);
     }
 
     /** The load that some partitions may have and others not; {@link Long#MAX_VALUE} if there is none. */

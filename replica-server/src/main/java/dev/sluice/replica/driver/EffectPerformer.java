@@ -110,13 +110,13 @@ final class EffectPerformer implements Effect.Handler {
         evaluate(replica.role(), effect.writes());
     }
 
-    private void evaluate(Role asker, List<Write> round) {
+    private void evaluate(Role requester, List<Write> round) {
         // Wait until all committed mutations are applied, and defer so that the current step's other effects run first.
         applier.runAfterQueued(() -> loop.execute(() -> {
             if (slot.isVacant()) {
-                evaluate(asker, round);
+                evaluate(requester, round);
             } else {
-                writes.evaluate(asker, round, slot.watched());
+                writes.evaluate(requester, round, slot.watched());
             }
         }));
     }
@@ -156,12 +156,12 @@ final class EffectPerformer implements Effect.Handler {
     }
 
     @Override
-    public void teach(Effect.SendCatchUp effect) {
+    public void sendCatchUp(Effect.SendCatchUp effect) {
         learnResponder.serveLearner(effect);
     }
 
     @Override
-    public void askToLearn(Effect.RequestCatchUp effect) {
+    public void requestCatchUp(Effect.RequestCatchUp effect) {
         if (!applier.hasBacklog()) {
             learnRequester.sendRequest(effect);
         } else {

@@ -7,7 +7,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.replica.epoch.stored.EpochRows;
+import dev.sluice.replica.epoch.EpochRows;
 import dev.sluice.replica.learn.LearnResponder;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.rpc.GroupMessages;
@@ -42,7 +42,7 @@ public final class GroupHandlers {
     public static void register(
             RpcHandlers handlers,
             ReplicaLookup replicas,
-            LearnerCheckpointStore shelf,
+            LearnerCheckpointStore checkpointStore,
             Function<LoadPartRequest, LoadPartReply> parts,
             Executor reads) {
         handlers.on(
@@ -84,8 +84,8 @@ public final class GroupHandlers {
         handlers.on(
                 InternalRpcs.LEARN_FILE,
                 Access.SERVERS,
-                (caller, header, request, responder) ->
-                        reads.execute(Replies.guarded(responder, () -> responder.reply(shelf.read(request)))));
+                (caller, header, request, responder) -> reads.execute(
+                        Replies.guarded(responder, () -> responder.reply(checkpointStore.read(request)))));
         handlers.on(
                 InternalRpcs.EPOCH_ROWS,
                 Access.SERVERS,
@@ -103,7 +103,7 @@ public final class GroupHandlers {
                 InternalRpcs.LEARN_END,
                 Access.SERVERS,
                 (caller, header, request, responder) -> reads.execute(Replies.guarded(responder, () -> {
-                    shelf.release(request.getCheckpointId());
+                    checkpointStore.release(request.getCheckpointId());
                     responder.reply(new LearnEndReply(Wire.error(ErrorCode.ERR_OK)));
                 })));
     }
@@ -117,8 +117,8 @@ public final class GroupHandlers {
             ReplicaLookup replicas,
             WireGpid gpid,
             Responder<R> responder,
-            Supplier<M> reading,
-            MessageHandler<M, R> hearer) {
+            Supplier<M> decoder,
+            MessageHandler<M, R> handler) {
         Replica replica = replicas.find(Wire.gpid(gpid));
         if (replica == null) {
             responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
@@ -126,12 +126,12 @@ public final class GroupHandlers {
         }
         M message;
         try {
-            message = reading.get();
+            message = decoder.get();
         } catch (IllegalArgumentException e) {
             LOG.warn("{}: rejected a message from another replica of the partition", replica.gpid(), e);
             responder.fail(ErrorCode.ERR_INVALID_PARAMETERS);
             return;
         }
-        replica.loop().execute(Replies.guarded(responder, () -> hearer.handle(replica, message, responder)));
+        replica.loop().execute(Replies.guarded(responder, () -> handler.handle(replica, message, responder)));
     }
 }

@@ -11,20 +11,20 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.LoadProgressReply;
 
-/** Checks the ballot of load messages between replicas and passes them to the load hooks. Confined to the replica's event loop. */
+/** Checks the ballot of load messages between replicas and passes them to {@link ReplicaLoads}. Confined to the replica's event loop. */
 final class GroupLoadReceiver {
     private final RoleHost replica;
-    private final LoadHooks hooks;
+    private final ReplicaLoads loads;
 
-    GroupLoadReceiver(RoleHost replica, LoadHooks hooks) {
+    GroupLoadReceiver(RoleHost replica, ReplicaLoads loads) {
         this.replica = replica;
-        this.hooks = hooks;
+        this.loads = loads;
     }
 
     void onOrder(GroupOrder order, Responder<GroupLoadReply> responder) {
         ErrorCode refusal = refusal(order.ballot());
         if (refusal.isOk()) {
-            responder.reply(hooks.onGroupLoad(order));
+            responder.reply(loads.onGroupLoad(order));
         } else {
             responder.reply(new GroupLoadReply().setErr(Wire.error(refusal)));
         }
@@ -35,8 +35,8 @@ final class GroupLoadReceiver {
         if (refusal.isOk() && replica.role().name() != RoleName.PRIMARY) {
             refusal = ErrorCode.ERR_INVALID_STATE;
         }
-        if (refusal.isOk() && hooks.onProgress(progress.member(), progress.report())) {
-            refusal = LoadHost.DISPENSABLE;
+        if (refusal.isOk() && loads.onProgress(progress.member(), progress.report())) {
+            refusal = LoadTarget.DISPENSABLE;
         }
         responder.reply(new LoadProgressReply().setErr(Wire.error(refusal)));
     }

@@ -2,7 +2,7 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.mutation.Change.EpochMark;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.storage.EngineSlot;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionEpochs {
     private final EngineSlot slot;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final ClientWrites writes;
     private final RoleHost replica;
     private final LongConsumer onEnded;
@@ -37,13 +37,13 @@ public final class PartitionEpochs {
      */
     PartitionEpochs(
             EngineSlot slot,
-            History history,
+            RecentMutations recentMutations,
             ClientWrites writes,
             RoleHost replica,
             LongFunction<@Nullable ReadableRows> stored,
             LongConsumer onEnded) {
         this.slot = slot;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.writes = writes;
         this.replica = replica;
         this.stored = stored;
@@ -64,7 +64,7 @@ public final class PartitionEpochs {
 
     /** Called when the engine is reopened. */
     void onOpened() {
-        rowsAheadTo = history.prepared();
+        rowsAheadTo = recentMutations.prepared();
     }
 
     /** Handles the leader's epoch order, which the leader repeats until the requested epoch has ended. */
@@ -73,7 +73,7 @@ public final class PartitionEpochs {
         if (replica.isClosed() || !isPrimary() || slot.isVacant()) {
             return;
         }
-        long onItsWay = history.newestEpochAfter(slot.appliedDecree());
+        long onItsWay = recentMutations.newestEpochAfter(slot.appliedDecree());
         if (order.getWanted() == 0 || isProposed) {
             return;
         }
@@ -96,7 +96,7 @@ public final class PartitionEpochs {
             slot.epochs().onEnded(epoch, slot.watched()::snapshot);
         }
         // Mutations inherited by a new primary may end later epochs, and the reported epoch must never decrease.
-        if (isPrimary() && history.newestEpochAfter(decree) == 0) {
+        if (isPrimary() && recentMutations.newestEpochAfter(decree) == 0) {
             onEnded.accept(epoch);
         }
     }

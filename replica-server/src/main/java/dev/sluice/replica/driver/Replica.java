@@ -12,7 +12,7 @@ import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
-import dev.sluice.replica.epoch.stored.StoredEpochs;
+import dev.sluice.replica.epoch.StoredEpochs;
 import dev.sluice.replica.learn.CheckpointInstaller;
 import dev.sluice.replica.learn.LearnRequester;
 import dev.sluice.replica.learn.LearnResponder;
@@ -21,8 +21,8 @@ import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.Effect;
-import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.Prepare;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.GroupMessages;
@@ -74,16 +74,16 @@ public final class Replica implements Applier.Listener {
     private final EventLoop loop;
     private final ReplicaDirectory directory;
     private final MutationLog log;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final ReplicaMetadataWriter record;
+    private final ReplicaMetadataWriter metadata;
     private final Applier applier;
     private final ReplicaHealth health;
     private final Flusher flusher;
     private final EngineSwap swap;
     private final EngineRecovery engineRecovery;
-    private final LoadHooks hooks;
+    private final ReplicaLoads loads;
     private final ClientWrites writes;
     private final LearnResponder learnResponder;
     private final LearnRequester learnRequester;
@@ -96,7 +96,7 @@ public final class Replica implements Applier.Listener {
     private final StoredEpochs storedEpochs;
     private final CommittedReads committedReads;
     private final GroupLoadReceiver groupLoads;
-    private final RoleDriver keeper;
+    private final RoleDriver roleDriver;
     private final RequestCounts requests;
     private volatile @Nullable PartitionDirective lastDirective;
     private volatile boolean diverged;
@@ -122,30 +122,31 @@ public final class Replica implements Applier.Listener {
         this.directory = directory;
         this.slot = new EngineSlot(opened.engine(), loop, this::onDamageRead);
         this.log = opened.log();
-        this.record = new ReplicaMetadataWriter(directory, identity, maintenance);
-        this.history = new History(
+        this.metadata = new ReplicaMetadataWriter(directory, identity, maintenance);
+        this.recentMutations = new RecentMutations(
                 services.settings().limits(), slot.appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
-        this.lineage = new Lineage(history, log, opened.lineageBrokenAt());
-        this.keeper = new RoleDriver(
+        this.lineage = new Lineage(recentMutations, log, opened.lineageBrokenAt());
+        this.roleDriver = new RoleDriver(
                 gpid,
                 loop,
-                history,
-                Role.initial(services.self(), history, services.settings().limits()),
+                recentMutations,
+                Role.initial(
+                        services.self(), recentMutations, services.settings().limits()),
                 this::perform,
                 this::onViewChanged,
                 this::onMember);
-        DiskHeadroom room = services.disks().headroom(directory.path());
-        this.health = new ReplicaHealth(services, gpid, loop, directory.path(), log, room, keeper);
-        this.committedReads = new CommittedReads(slot, history, keeper::view, this::reportChanged);
+        DiskHeadroom headroom = services.disks().headroom(directory.path());
+        this.health = new ReplicaHealth(services, gpid, loop, directory.path(), log, headroom, roleDriver);
+        this.committedReads = new CommittedReads(slot, recentMutations, roleDriver::view, this::reportChanged);
         this.applier = new Applier(loop, services.publishes().apply(directory.path()), opened.engine(), this);
-        this.hooks = services.loads().attach(new ReplicaLoadHost(this, services, directory.load()));
-        this.groupLoads = new GroupLoadReceiver(keeper, hooks);
-        this.writes = new ClientWrites(loop, keeper, services.agreedClock()::writeTimeMs);
-        this.historyKeeper = new HistoryKeeper(services, slot, writes, keeper, this::reportChanged);
+        this.loads = services.loads().attach(new ReplicaLoadTarget(this, services, directory.load()));
+        this.groupLoads = new GroupLoadReceiver(roleDriver, loads);
+        this.writes = new ClientWrites(loop, roleDriver, services.agreedClock()::writeTimeMs);
+        this.historyKeeper = new HistoryKeeper(services, slot, writes, roleDriver, this::reportChanged);
         this.storedEpochs =
-                new StoredEpochs(services, gpid, directory.epochs(), loop, slot, keeper, this::reportChanged);
-        this.epochs = new PartitionEpochs(slot, history, writes, keeper, storedEpochs::find, epoch -> {
-            if (!hooks.postponeForSwitch(() -> onEpoch.accept(epoch))) {
+                new StoredEpochs(services, gpid, directory.epochs(), loop, slot, roleDriver, this::reportChanged);
+        this.epochs = new PartitionEpochs(slot, recentMutations, writes, roleDriver, storedEpochs::find, epoch -> {
+            if (!loads.postponeForSwitch(() -> onEpoch.accept(epoch))) {
                 onEpoch.accept(epoch);
             }
         });
@@ -154,17 +155,17 @@ public final class Replica implements Applier.Listener {
                 gpid,
                 loop,
                 log,
-                history,
+                recentMutations,
                 lineage,
                 slot,
                 directory.learnerCheckpoints(),
                 health::engineDamage,
-                keeper);
-        this.prepares = new PendingPrepares(loop, applier, health, services.incarnation(), keeper);
+                roleDriver);
+        this.prepares = new PendingPrepares(loop, applier, health, services.incarnation(), roleDriver);
         this.flusher = new Flusher(
                 services.settings(),
                 maintenance,
-                room,
+                headroom,
                 gpid,
                 loop,
                 log,
@@ -172,9 +173,9 @@ public final class Replica implements Applier.Listener {
                 this::onFlushBroken,
                 learnResponder::neededFrom);
         flusher.onReplayed(opened.replayedBytes());
-        this.swap = new EngineSwap(services, gpid, loop, directory, slot, keeper);
+        this.swap = new EngineSwap(services, gpid, loop, directory, slot, roleDriver);
         this.engineRecovery = new EngineRecovery(
-                services, gpid, loop, directory, slot, log, applier, flusher, swap, keeper, this::onReadable);
+                services, gpid, loop, directory, slot, log, applier, flusher, swap, roleDriver, this::onReadable);
         this.replicaMaintenance = new ReplicaMaintenance(
                 services,
                 gpid,
@@ -184,25 +185,35 @@ public final class Replica implements Applier.Listener {
                 slot,
                 log,
                 applier,
-                history,
+                recentMutations,
                 health,
-                hooks::holdsGenerations,
+                loads::holdsGenerations,
                 this::reportChanged);
         CheckpointInstaller installer =
-                new CheckpointInstaller(loop, directory, log, applier, flusher, swap, keeper, this::onInstalled);
+                new CheckpointInstaller(loop, directory, log, applier, flusher, swap, roleDriver, this::onInstalled);
         this.learnRequester = new LearnRequester(
                 services,
                 gpid,
                 loop,
                 directory.fetching(),
-                keeper,
+                roleDriver,
                 () -> view().role(),
                 this::applicableLoadId,
                 installer,
                 lineage,
                 this::onDiverged);
         this.reporter = new Reporter(
-                gpid, loop, history, lineage, slot, record, hooks, replicaMaintenance, storedEpochs, keeper, onReport);
+                gpid,
+                loop,
+                recentMutations,
+                lineage,
+                slot,
+                metadata,
+                loads,
+                replicaMaintenance,
+                storedEpochs,
+                roleDriver,
+                onReport);
         this.performer = new EffectPerformer(
                 services,
                 gpid,
@@ -216,8 +227,8 @@ public final class Replica implements Applier.Listener {
                 learnResponder,
                 learnRequester,
                 reporter,
-                keeper,
-                keeper::serve);
+                roleDriver,
+                roleDriver::serve);
         loop.schedule(TICK_MS, this::tick);
     }
 
@@ -227,7 +238,7 @@ public final class Replica implements Applier.Listener {
 
     /** Thread-safe. */
     public ReplicaView view() {
-        return keeper.view();
+        return roleDriver.view();
     }
 
     /** The storage engine; thread-safe. An engine replaced by a checkpoint throws, and readers then reply as for a wrong role. */
@@ -255,12 +266,12 @@ public final class Replica implements Applier.Listener {
 
     /** Decree up to which mutations are known to be committed. Event loop only. */
     public long committedDecree() {
-        return history.committed();
+        return recentMutations.committed();
     }
 
     /** Decree of the last prepared mutation. Event loop only. */
     public long preparedDecree() {
-        return history.prepared();
+        return recentMutations.prepared();
     }
 
     /** The progress of manual compactions; thread-safe. */
@@ -286,11 +297,11 @@ public final class Replica implements Applier.Listener {
     }
 
     public boolean isClosed() {
-        return keeper.isClosed();
+        return roleDriver.isClosed();
     }
 
-    public LoadHooks hooks() {
-        return hooks;
+    public ReplicaLoads loads() {
+        return loads;
     }
 
     /** Submits a client write; thread-safe. {@code done} runs on the loop, with the decree or with null and an error. */
@@ -316,7 +327,7 @@ public final class Replica implements Applier.Listener {
 
     /** True if the replica is the only member and failed because of a node problem, with its data intact; thread-safe. */
     public boolean isWaitingForNodeRecovery() {
-        ReplicaView now = keeper.view();
+        ReplicaView now = roleDriver.view();
         return health.hasFailedForNodeProblem()
                 && now.role() == RoleName.ERROR
                 && services.self().equals(now.primary())
@@ -347,14 +358,14 @@ public final class Replica implements Applier.Listener {
 
     public void onDirective(PartitionDirective directive) {
         committedReads.beforeDirective(directive);
-        if (!keeper.onDirective(GroupMessages.configuration(directive), directive.getApp())) {
+        if (!roleDriver.onDirective(GroupMessages.configuration(directive), directive.getApp())) {
             return;
         }
         lastDirective = directive;
         committedReads.refresh();
         storedEpochs.onEnvs(directive.getApp().getEnvs());
-        RoleName role = keeper.role().name();
-        record.save(directive.getApp(), keeper.role().configuration().ballot());
+        RoleName role = roleDriver.role().name();
+        metadata.save(directive.getApp(), roleDriver.role().configuration().ballot());
         replicaMaintenance.onCheckpointOrder(role, directive.getCheckpoint());
         if (directive.isSetLoad() && !LoadWire.isKnown(directive.getLoad())) {
             LOG.warn(
@@ -366,9 +377,9 @@ public final class Replica implements Applier.Listener {
         if (role == RoleName.PRIMARY) {
             LoadDirective load = directive.isSetLoad() ? directive.getLoad() : null;
             historyKeeper.onDirective(directive.getApp().getEnvs(), LoadWire.order(load));
-            hooks.onDirective(load);
+            loads.onDirective(load);
         } else if (role == RoleName.INACTIVE && directive.isSetLoad()) {
-            hooks.onDirectiveWhileInactive(directive.getLoad());
+            loads.onDirectiveWhileInactive(directive.getLoad());
         }
     }
 
@@ -380,7 +391,7 @@ public final class Replica implements Applier.Listener {
 
     /** Called when the leader's full list of directives omits this replica. */
     public void onOmittedFromDirectives() {
-        keeper.onOmittedFromDirectives();
+        roleDriver.onOmittedFromDirectives();
     }
 
     void onPrepare(Prepare prepare, Responder<PrepareReply> responder) {
@@ -396,10 +407,11 @@ public final class Replica implements Applier.Listener {
      * files. A corrupt primary can serve learners only from its log.
      */
     private long applicableLoadId() {
-        return history.findUncommittedPublish()
-                .filter(publish -> !slot.isVacant() && hooks.isStaged(publish))
+        return recentMutations
+                .findUncommittedPublish()
+                .filter(publish -> !slot.isVacant() && loads.isStaged(publish))
                 .map(Publish::loadId)
-                .orElseGet(hooks::stagedLoadId);
+                .orElseGet(loads::stagedLoadId);
     }
 
     /**
@@ -435,11 +447,11 @@ public final class Replica implements Applier.Listener {
 
     /** Called when the engine becomes readable, or temporarily unreadable. */
     private void onReadable(boolean readable) {
-        if (readable && keeper.role().status().serving()) {
+        if (readable && roleDriver.role().status().serving()) {
             performer.serve(new Effect.Serve());
         } else if (!readable) {
             epochs.onOpened();
-            keeper.stopServing();
+            roleDriver.stopServing();
         }
         reportChanged();
     }
@@ -484,7 +496,7 @@ public final class Replica implements Applier.Listener {
 
     /** Event loop only. */
     boolean awaitsPublish(long loadId) {
-        return history.mayPublishAfter(slot.appliedDecree(), loadId);
+        return recentMutations.mayPublishAfter(slot.appliedDecree(), loadId);
     }
 
     long appliedDecree() {
@@ -498,7 +510,7 @@ public final class Replica implements Applier.Listener {
     }
 
     private void flushIfDue() {
-        if (!keeper.isClosed() && !slot.isVacant() && !applier.isPublishing() && !engineRecovery.isFailing()) {
+        if (!roleDriver.isClosed() && !slot.isVacant() && !applier.isPublishing() && !engineRecovery.isFailing()) {
             flusher.onTick(slot.engine());
         }
     }
@@ -509,11 +521,11 @@ public final class Replica implements Applier.Listener {
 
     /** Stops the replica. Event loop only. {@link #release} then closes the log and the engine. */
     public void close() {
-        if (keeper.isClosed()) {
+        if (roleDriver.isClosed()) {
             return;
         }
-        keeper.close();
-        hooks.close();
+        roleDriver.close();
+        loads.close();
         replicaMaintenance.close();
         storedEpochs.close();
         slot.epochs().clear();
@@ -521,18 +533,18 @@ public final class Replica implements Applier.Listener {
         writes.close();
         learnResponder.close();
         prepares.refuse();
-        record.saveHint(slot, history);
+        metadata.saveHint(slot, recentMutations);
     }
 
     /** After {@link #close}: optionally flushes, then closes the log and the engine on the maintenance pool. */
     public CompletableFuture<Void> release(boolean flush) {
-        return CompletableFuture.allOf(flusher.stop(), swap.ended(), record.written(), storedEpochs.idle())
+        return CompletableFuture.allOf(flusher.stop(), swap.ended(), metadata.written(), storedEpochs.idle())
                 .thenRunAsync(() -> closeStorage(flush), maintenance);
     }
 
     private void closeStorage(boolean flush) {
         try {
-            if (flush && keeper.role().name() != RoleName.ERROR && !slot.isVacant()) {
+            if (flush && roleDriver.role().name() != RoleName.ERROR && !slot.isVacant()) {
                 slot.engine().flush();
             }
         } catch (RuntimeException e) {
@@ -544,7 +556,7 @@ public final class Replica implements Applier.Listener {
     }
 
     private void tick() {
-        if (!keeper.isClosed()) {
+        if (!roleDriver.isClosed()) {
             // Reschedule first, so that an exception in this tick does not stop the ticks.
             loop.schedule(TICK_MS, this::tick);
             onTick();
@@ -552,12 +564,12 @@ public final class Replica implements Applier.Listener {
     }
 
     private void onTick() {
-        keeper.onTick();
+        roleDriver.onTick();
         applier.applyQueued();
         engineRecovery.onTick();
-        record.onTick(loop.nowMs(), slot, history);
+        metadata.onTick(loop.nowMs(), slot, recentMutations);
         flushIfDue();
-        replicaMaintenance.onTick(keeper.role().name(), keeper.app());
+        replicaMaintenance.onTick(roleDriver.role().name(), roleDriver.app());
         slot.epochs().onTick();
         historyKeeper.advance();
         committedReads.refresh();
@@ -572,14 +584,14 @@ public final class Replica implements Applier.Listener {
 
     private void onViewChanged() {
         committedReads.refresh();
-        hooks.onViewChanged();
+        loads.onViewChanged();
         historyKeeper.advance();
     }
 
     private void onMember() {
         diverged = false;
         learnRequester.onMember();
-        if (keeper.role().name() == RoleName.SECONDARY && !isDamaged()) {
+        if (roleDriver.role().name() == RoleName.SECONDARY && !isDamaged()) {
             services.corruptions().onIntact(gpid);
         }
     }
@@ -589,9 +601,9 @@ public final class Replica implements Applier.Listener {
         lineage.onInstalled();
         engineRecovery.onFlushed();
         prepares.refuse();
-        record.forgetHint();
+        metadata.forgetHint();
         flusher.onInstalled(installed.durableDecree());
-        hooks.onDurable(installed.durableDecree());
+        loads.onDurable(installed.durableDecree());
     }
 
     @Override
@@ -599,9 +611,9 @@ public final class Replica implements Applier.Listener {
         if (slot.engine().publishedLoadId() >= publish.loadId()) {
             return Applier.Readiness.APPLIED;
         }
-        Role role = keeper.role();
-        if (hooks.isStaged(publish)) {
-            boolean isPostponed = role.name() == RoleName.SECONDARY && hooks.postponeForSwitch(applier::applyQueued);
+        Role role = roleDriver.role();
+        if (loads.isStaged(publish)) {
+            boolean isPostponed = role.name() == RoleName.SECONDARY && loads.postponeForSwitch(applier::applyQueued);
             return isPostponed ? Applier.Readiness.WAIT : Applier.Readiness.READY;
         }
         boolean alone = role.name() == RoleName.PRIMARY
@@ -611,7 +623,7 @@ public final class Replica implements Applier.Listener {
 
     @Override
     public List<Path> stagedFiles(Publish publish) {
-        return hooks.stagedFiles(publish);
+        return loads.stagedFiles(publish);
     }
 
     @Override
@@ -623,10 +635,10 @@ public final class Replica implements Applier.Listener {
     public void onPublished(Publish publish, long decree) {
         LOG.info("{}: published load {} at decree {} as {}", gpid, publish.loadId(), decree, view().role());
         committedReads.onPublished(publish);
-        hooks.onPublished(publish, decree);
+        loads.onPublished(publish, decree);
         // A concurrent flush may have reported this decree as durable before the hooks knew of the publish.
-        if (!keeper.isClosed()) {
-            hooks.onDurable(slot.durableDecree());
+        if (!roleDriver.isClosed()) {
+            loads.onDurable(slot.durableDecree());
         }
         boolean switches = publish.mode() == LoadMode.REPLACE || publish.mode() == LoadMode.ROLLBACK;
         flusher.flushAfter(switches ? FLUSH_AFTER_SWITCH_MS : 0, decree);
@@ -637,26 +649,26 @@ public final class Replica implements Applier.Listener {
     public void onApplyFailed(String message) {
         // Deferred, so that the current step's other effects run first.
         loop.execute(() -> {
-            keeper.fail(message);
+            roleDriver.fail(message);
             prepares.refuse();
         });
     }
 
     private void onDurable(long durable) {
-        if (!keeper.isClosed()) {
+        if (!roleDriver.isClosed()) {
             engineRecovery.onFlushed();
-            hooks.onDurable(durable);
+            loads.onDurable(durable);
         }
     }
 
     @Nullable
     HostPort primary() {
-        return keeper.role().configuration().primary();
+        return roleDriver.role().configuration().primary();
     }
 
     @Override
     public String toString() {
-        return "replica " + gpid + " as " + keeper.view().role();
+        return "replica " + gpid + " as " + roleDriver.view().role();
     }
 
     /** True if a rollback can return to the generation. */
@@ -667,7 +679,7 @@ public final class Replica implements Applier.Listener {
     }
 
     boolean isBeingRestored() {
-        var app = keeper.app();
+        var app = roleDriver.app();
         return app != null && RestoreEnvs.isInProgress(app.getEnvs());
     }
 }

@@ -9,7 +9,7 @@ import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
-import dev.sluice.replica.epoch.stored.StoredEpochServices;
+import dev.sluice.replica.epoch.StoredEpochServices;
 import dev.sluice.replica.learn.CheckpointDownloader;
 import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
@@ -56,9 +56,9 @@ public record ReplicaServices(
         NodeCheckpoints saves,
         NodeScrubs scrubs,
         CorruptionTracker corruptions,
-        LearnerCheckpointStore shelf,
-        CheckpointDownloader fetch,
-        LoadHooksFactory loads,
+        LearnerCheckpointStore checkpointStore,
+        CheckpointDownloader downloader,
+        ReplicaLoads.Factory loads,
         Consumer<Gpid> endReaders,
         ReplicaSettings settings)
         implements LearnServices, MaintenanceServices, StoredEpochServices {

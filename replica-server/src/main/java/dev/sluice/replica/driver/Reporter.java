@@ -4,10 +4,10 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.epoch.stored.StoredEpochs;
+import dev.sluice.replica.epoch.StoredEpochs;
 import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.LogException;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
@@ -26,11 +26,11 @@ public final class Reporter {
 
     private final Gpid gpid;
     private final EventLoop loop;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final ReplicaMetadataWriter record;
-    private final LoadHooks loads;
+    private final ReplicaMetadataWriter metadata;
+    private final ReplicaLoads loads;
     private final ReplicaMaintenance maintenance;
     private final StoredEpochs storedEpochs;
     private final RoleHost replica;
@@ -40,21 +40,21 @@ public final class Reporter {
     Reporter(
             Gpid gpid,
             EventLoop loop,
-            History history,
+            RecentMutations recentMutations,
             Lineage lineage,
             EngineSlot slot,
-            ReplicaMetadataWriter record,
-            LoadHooks loads,
+            ReplicaMetadataWriter metadata,
+            ReplicaLoads loads,
             ReplicaMaintenance upkeep,
             StoredEpochs storedEpochs,
             RoleHost replica,
             Consumer<ReplicaReport> onReport) {
         this.gpid = gpid;
         this.loop = loop;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.lineage = lineage;
         this.slot = slot;
-        this.record = record;
+        this.metadata = metadata;
         this.loads = loads;
         this.maintenance = upkeep;
         this.storedEpochs = storedEpochs;
@@ -86,8 +86,8 @@ public final class Reporter {
         ReplicaReport report = Reports.of(status)
                 .setGpid(Wire.gpid(gpid))
                 .setBallot(replica.role().configuration().ballot().number())
-                .setLastCommittedDecree(history.committed())
-                .setLastPreparedDecree(history.prepared())
+                .setLastCommittedDecree(recentMutations.committed())
+                .setLastPreparedDecree(recentMutations.prepared())
                 .setLastDurableDecree(slot.durableDecree())
                 .setPublishedLoadId(slot.publishedLoadId())
                 .setEpoch(epoch())
@@ -116,14 +116,14 @@ public final class Reporter {
 
     /** The last ended epoch, or 0 while an unapplied mutation may end a later one, so that no outdated epoch is reported. */
     private long epoch() {
-        return history.newestEpochAfter(slot.appliedDecree()) == 0 ? slot.epoch() : 0;
+        return recentMutations.newestEpochAfter(slot.appliedDecree()) == 0 ? slot.epoch() : 0;
     }
 
     /** The highest known ballot, including the one persisted before a restart. */
     public Ballot ballot() {
-        Ballot heard = replica.role().configuration().ballot();
-        Ballot noted = record.identity().ballot();
-        return heard.isOlderThan(noted) ? noted : heard;
+        Ballot configured = replica.role().configuration().ballot();
+        Ballot persisted = metadata.identity().ballot();
+        return configured.isOlderThan(persisted) ? persisted : configured;
     }
 
     /** Describes the replica for the node's registration. */
@@ -131,18 +131,18 @@ public final class Reporter {
         return new ReplicaOnDisk(
                         Wire.gpid(gpid),
                         ballot().number(),
-                        history.committed(),
-                        history.prepared(),
+                        recentMutations.committed(),
+                        recentMutations.prepared(),
                         slot.durableDecree())
                 .setFailed(replica.role().name() == RoleName.ERROR)
-                .setApp(record.identity().app())
+                .setApp(metadata.identity().app())
                 .setLastPreparedBallot(lastPreparedBallot());
     }
 
     /** Returns 0 if the log ends before the engine's decree or cannot be read. */
     private long lastPreparedBallot() {
         try {
-            return lineage.ballotAt(history.prepared());
+            return lineage.ballotAt(recentMutations.prepared());
         } catch (LogException e) {
             LOG.warn("{}: cannot read the end of the mutation log", gpid, e);
             return Lineage.UNKNOWN;

@@ -4,7 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.replication.Effect;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
@@ -24,7 +24,7 @@ final class RoleDriver implements RoleHost {
 
     private final Gpid gpid;
     private final EventLoop loop;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final Consumer<Effect> performer;
     private final Runnable onViewChanged;
     private final Runnable onMember;
@@ -37,18 +37,18 @@ final class RoleDriver implements RoleHost {
     RoleDriver(
             Gpid gpid,
             EventLoop loop,
-            History history,
-            Role found,
+            RecentMutations recentMutations,
+            Role initial,
             Consumer<Effect> performer,
             Runnable onViewChanged,
             Runnable onMember) {
         this.gpid = gpid;
         this.loop = loop;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.performer = performer;
         this.onViewChanged = onViewChanged;
         this.onMember = onMember;
-        this.role = found;
+        this.role = initial;
         this.view = newView(false);
     }
 
@@ -128,8 +128,8 @@ final class RoleDriver implements RoleHost {
                     before.name(),
                     role.name(),
                     step.why(),
-                    history.committed(),
-                    history.prepared());
+                    recentMutations.committed(),
+                    recentMutations.prepared());
         }
         boolean stillServes = view.serving() && role == before && role.status().serving();
         ReplicaView next = newView(stillServes);

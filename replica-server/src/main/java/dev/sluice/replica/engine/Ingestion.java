@@ -248,8 +248,8 @@ final class Ingestion {
             return ready;
         }
         try {
-            boolean there = IngestLinks.anyIsLive(staged, liveFiles());
-            List<Path> linked = relink(there ? List.of() : staged);
+            boolean isIngested = IngestLinks.anyIsLive(staged, liveFiles());
+            List<Path> linked = relink(isIngested ? List.of() : staged);
             // Warm the block cache with the indexes and filters that the ingest reads. This works only for files with
             // an identity.
             rangesOf(linked);

@@ -34,7 +34,7 @@ final class CheckpointDownload {
     private static final int TIMEOUT_MS = 5_000;
     private static final String PART = ".part";
 
-    private final CheckpointDownloader fetch;
+    private final CheckpointDownloader downloader;
     private final HostPort primary;
     private final Gpid gpid;
     private final long checkpointId;
@@ -51,14 +51,14 @@ final class CheckpointDownload {
     private long bytesKept;
 
     CheckpointDownload(
-            CheckpointDownloader fetch,
+            CheckpointDownloader downloader,
             HostPort primary,
             Gpid gpid,
             long checkpointId,
             List<LearnFile> contents,
             Path into,
             BooleanSupplier stop) {
-        this.fetch = fetch;
+        this.downloader = downloader;
         this.primary = primary;
         this.gpid = gpid;
         this.checkpointId = checkpointId;
@@ -76,9 +76,9 @@ final class CheckpointDownload {
             for (LearnFile file : contents) {
                 requirePlainFileName(file.getName());
             }
-            fetch.files.createDirectories(into);
+            downloader.files.createDirectories(into);
             deleteLeftovers();
-            claim = fetch.room.reserve(into, bytesMissing());
+            claim = downloader.space.reserve(into, bytesMissing());
             advance();
         });
     }
@@ -90,9 +90,9 @@ final class CheckpointDownload {
             useful.add(file.getName());
             useful.add(partName(file));
         }
-        for (String name : fetch.files.list(into)) {
+        for (String name : downloader.files.list(into)) {
             if (!useful.contains(name)) {
-                fetch.files.deleteTree(into.resolve(name));
+                downloader.files.deleteTree(into.resolve(name));
             }
         }
     }
@@ -100,11 +100,11 @@ final class CheckpointDownload {
     private long bytesMissing() throws IOException {
         long missing = 0;
         for (LearnFile file : contents) {
-            Path whole = into.resolve(file.getName());
-            Path begun = into.resolve(partName(file));
-            if (!fetch.files.exists(whole)) {
-                long there = fetch.files.exists(begun) ? fetch.files.size(begun) : 0;
-                missing += Math.max(0, file.getSize() - there);
+            Path completeFile = into.resolve(file.getName());
+            Path partialFile = into.resolve(partName(file));
+            if (!downloader.files.exists(completeFile)) {
+                long presentBytes = downloader.files.exists(partialFile) ? downloader.files.size(partialFile) : 0;
+                missing += Math.max(0, file.getSize() - presentBytes);
             }
         }
         return missing;
@@ -135,17 +135,17 @@ final class CheckpointDownload {
     }
 
     private boolean isComplete(LearnFile wanted) throws IOException {
-        Path whole = into.resolve(wanted.getName());
-        if (!fetch.files.exists(whole)) {
+        Path completeFile = into.resolve(wanted.getName());
+        if (!downloader.files.exists(completeFile)) {
             return false;
         }
-        boolean same = fetch.files.size(whole) == wanted.getSize()
-                && FileChecksum.of(fetch.files, whole) == wanted.getCrc32c();
+        boolean same = downloader.files.size(completeFile) == wanted.getSize()
+                && FileChecksum.of(downloader.files, completeFile) == wanted.getCrc32c();
         if (same) {
             bytesKept += wanted.getSize();
         } else {
-            long present = fetch.files.size(whole);
-            fetch.files.delete(whole);
+            long present = downloader.files.size(completeFile);
+            downloader.files.delete(completeFile);
             deleted(present);
         }
         return same;
@@ -153,7 +153,8 @@ final class CheckpointDownload {
 
     private FileSystem.File openPart(LearnFile wanted) throws IOException {
         Path path = into.resolve(partName(wanted));
-        FileSystem.File open = fetch.files.exists(path) ? fetch.files.open(path) : fetch.files.create(path);
+        FileSystem.File open =
+                downloader.files.exists(path) ? downloader.files.open(path) : downloader.files.create(path);
         part = open;
         if (open.size() > wanted.getSize()) {
             open.truncate(0);
@@ -166,13 +167,14 @@ final class CheckpointDownload {
 
     private void requestChunk(LearnFile wanted) throws InterruptedException {
         int length = (int) Math.min(CHUNK_BYTES, wanted.getSize() - offset);
-        fetch.throttle.acquire(length);
+        downloader.throttle.acquire(length);
         LearnFileRequest request =
                 new LearnFileRequest(Wire.gpid(gpid), checkpointId, wanted.getName(), offset, length);
-        var unused = fetch.rpc
+        var unused = downloader
+                .rpc
                 .call(primary, InternalRpcs.LEARN_FILE, RequestHeader.toPartition(gpid, TIMEOUT_MS, 0), request)
                 .whenComplete((reply, lost) ->
-                        fetch.disk.execute(() -> step(() -> onChunkReply(wanted, request, reply, lost))));
+                        downloader.disk.execute(() -> step(() -> onChunkReply(wanted, request, reply, lost))));
     }
 
     private void onChunkReply(
@@ -184,7 +186,8 @@ final class CheckpointDownload {
                 throw new IOException(
                         wanted.getName() + " from " + primary + " at offset " + request.getOffset() + ": " + failure);
             }
-            fetch.timer.schedule(BACKOFF.delayMs(failures), () -> fetch.disk.execute(() -> step(this::advance)));
+            downloader.timer.schedule(
+                    BACKOFF.delayMs(failures), () -> downloader.disk.execute(() -> step(this::advance)));
             return;
         }
         failures = 0;
@@ -214,22 +217,23 @@ final class CheckpointDownload {
     }
 
     private void complete(LearnFile wanted, FileSystem.File open) throws IOException {
-        Path begun = into.resolve(partName(wanted));
+        Path partialFile = into.resolve(partName(wanted));
         open.sync();
         closePart();
-        long found = FileChecksum.of(fetch.files, begun);
+        long found = FileChecksum.of(downloader.files, partialFile);
         if (found != wanted.getCrc32c()) {
-            fetch.files.delete(begun);
+            downloader.files.delete(partialFile);
             throw new IOException(wanted.getName() + " from " + primary + ": expected CRC32C "
                     + Long.toHexString(wanted.getCrc32c()) + ", found " + Long.toHexString(found));
         }
-        fetch.files.rename(begun, into.resolve(wanted.getName()));
+        downloader.files.rename(partialFile, into.resolve(wanted.getName()));
         next++;
     }
 
     private void end() throws IOException {
-        fetch.files.syncDirectory(into);
-        var unused = fetch.rpc
+        downloader.files.syncDirectory(into);
+        var unused = downloader
+                .rpc
                 .call(
                         primary,
                         InternalRpcs.LEARN_END,

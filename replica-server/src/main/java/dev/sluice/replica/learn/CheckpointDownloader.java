@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class CheckpointDownloader {
     final RpcClient rpc;
     final FileSystem files;
-    final Room room;
+    final SpaceReserver space;
     final Throttle throttle;
     final EventLoop timer;
     final Executor disk;
@@ -42,14 +42,14 @@ public final class CheckpointDownloader {
     public CheckpointDownloader(
             RpcClient rpc,
             FileSystem files,
-            Room room,
+            SpaceReserver space,
             Throttle throttle,
             EventLoop timer,
             Executor disk,
             int concurrentMax) {
         this.rpc = rpc;
         this.files = files;
-        this.room = room;
+        this.space = space;
         this.throttle = throttle;
         this.timer = timer;
         this.disk = disk;
@@ -58,7 +58,7 @@ public final class CheckpointDownloader {
 
     /** Reserves disk space for a directory. Throws, with the sizes in the message, if there is not enough. */
     @FunctionalInterface
-    public interface Room {
+    public interface SpaceReserver {
         DiskSpaceReservations.Claim reserve(Path into, long bytes) throws IOException;
     }
 

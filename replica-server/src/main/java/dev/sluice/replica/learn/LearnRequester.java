@@ -119,19 +119,19 @@ public final class LearnRequester {
             learned(learnId, new LearnAnswer.Failed(effect.primary() + " did not serve the learn request: " + why));
             return;
         }
-        LearnAnswer.Log taught = LearnReplies.logOf(reply);
-        if (taught != null) {
+        LearnAnswer.Log logTail = LearnReplies.logOf(reply);
+        if (logTail != null) {
             LOG.info(
                     "{}: learning {} mutations after decree {} from the log of {}",
                     gpid,
-                    taught.mutations().size(),
+                    logTail.mutations().size(),
                     effect.ask().lastCommitted(),
                     effect.primary());
-            learned(learnId, taught);
+            learned(learnId, logTail);
             return;
         }
         LOG.info("{}: learning from RocksDB checkpoint {} of {}", gpid, reply.getCheckpointId(), effect.primary());
-        var unused = services.fetch()
+        var unused = services.downloader()
                 .fetch(
                         effect.primary(),
                         gpid,

@@ -12,7 +12,7 @@ import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.CatchUpRequest;
 import dev.sluice.replica.replication.Effect;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
@@ -42,10 +42,10 @@ public final class LearnResponder {
     private final Gpid gpid;
     private final EventLoop loop;
     private final MutationLog log;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final Path checkpointStore;
+    private final Path checkpointDirectory;
     private final Supplier<String> engineDamage;
     private final RoleHost replica;
     private final Map<Long, Responder<LearnReply>> unanswered = new HashMap<>();
@@ -77,20 +77,20 @@ public final class LearnResponder {
             Gpid gpid,
             EventLoop loop,
             MutationLog log,
-            History history,
+            RecentMutations recentMutations,
             Lineage lineage,
             EngineSlot slot,
-            Path shelf,
+            Path checkpointDirectory,
             Supplier<String> engineDamage,
             RoleHost replica) {
         this.services = services;
         this.gpid = gpid;
         this.loop = loop;
         this.log = log;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.lineage = lineage;
         this.slot = slot;
-        this.checkpointStore = shelf;
+        this.checkpointDirectory = checkpointDirectory;
         this.engineDamage = engineDamage;
         this.replica = replica;
     }
@@ -130,17 +130,19 @@ public final class LearnResponder {
             return Optional.empty();
         }
         long decree = ask.lastCommitted();
-        if (decree > history.committed()) {
-            return Optional.of(
-                    "the learner has committed decree " + decree + ", but the primary only " + history.committed());
+        if (decree > recentMutations.committed()) {
+            return Optional.of("the learner has committed decree " + decree + ", but the primary only "
+                    + recentMutations.committed());
         }
-        long theirs = request.lastCommittedBallot().getAsLong();
+        long learnerBallot = request.lastCommittedBallot().getAsLong();
         try {
-            long ours = lineage.ballotAt(decree);
-            return theirs == ours || theirs == Lineage.UNKNOWN || ours == Lineage.UNKNOWN
+            long primaryBallot = lineage.ballotAt(decree);
+            return learnerBallot == primaryBallot
+                            || learnerBallot == Lineage.UNKNOWN
+                            || primaryBallot == Lineage.UNKNOWN
                     ? Optional.empty()
-                    : Optional.of("decree " + decree + " has ballot " + theirs + " on the learner, but ballot " + ours
-                            + " on the primary");
+                    : Optional.of("decree " + decree + " has ballot " + learnerBallot + " on the learner, but ballot "
+                            + primaryBallot + " on the primary");
         } catch (LogException e) {
             // Serving the request reads the same segment, and reports the corruption.
             LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, ask.learner(), e);
@@ -154,7 +156,7 @@ public final class LearnResponder {
             return;
         }
         CatchUpRequest ask = effect.ask();
-        switch (effect.lesson()) {
+        switch (effect.method()) {
             case REFUSE ->
                 responder.reply(GroupMessages.refusal(
                         ErrorCode.ERR_INVALID_STATE,
@@ -172,7 +174,7 @@ public final class LearnResponder {
             responder.fail(ErrorCode.ERR_INVALID_STATE);
             return;
         }
-        long committed = history.committed();
+        long committed = recentMutations.committed();
         List<Mutation> found =
                 LearnReplies.committedOf(readLog(ask.lastCommitted() + 1, LEARN_BYTES_MAX), ask, committed);
         if (found.isEmpty()) {
@@ -201,7 +203,7 @@ public final class LearnResponder {
             return;
         }
         Engine source = slot.watched();
-        long known = Math.min(ask.lastCommitted(), history.committed());
+        long known = Math.min(ask.lastCommitted(), recentMutations.committed());
         if (source.appliedDecree() < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
             // applied.
@@ -211,9 +213,9 @@ public final class LearnResponder {
                             + known + "; retry later"));
             return;
         }
-        services.maintenance(checkpointStore).execute(Replies.guarded(responder, () -> {
+        services.maintenance(checkpointDirectory).execute(Replies.guarded(responder, () -> {
             try {
-                var contents = services.shelf().create(gpid, ask.learner(), source, checkpointStore);
+                var contents = services.checkpointStore().create(gpid, ask.learner(), source, checkpointDirectory);
                 LOG.info(
                         "{}: {} is learning from RocksDB checkpoint {} at decree {}",
                         gpid,

@@ -8,8 +8,8 @@ public interface LearnServices extends StorageServices {
     RpcClient rpc();
 
     /** Holds the RocksDB checkpoints that learners download from this server. */
-    LearnerCheckpointStore shelf();
+    LearnerCheckpointStore checkpointStore();
 
     /** Downloads RocksDB checkpoints from primaries. */
-    CheckpointDownloader fetch();
+    CheckpointDownloader downloader();
 }

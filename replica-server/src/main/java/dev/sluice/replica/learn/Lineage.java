@@ -2,7 +2,7 @@ package dev.sluice.replica.learn;
 
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 
 /**
  * Looks up the ballot under which a mutation was proposed. Replicas that have the same ballot at a decree have the same history up to it.
@@ -11,7 +11,7 @@ import dev.sluice.replica.replication.History;
 public final class Lineage {
     public static final long UNKNOWN = 0;
 
-    private final History history;
+    private final RecentMutations recentMutations;
     private final MutationLog log;
     /** The engine's decree if the log has lost the mutations that led to it; otherwise -1. */
     private long brokenAt;
@@ -19,15 +19,15 @@ public final class Lineage {
     private long cachedDecree = -1;
     private long cachedBallot;
 
-    public Lineage(History history, MutationLog log, long brokenAt) {
-        this.history = history;
+    public Lineage(RecentMutations recentMutations, MutationLog log, long brokenAt) {
+        this.recentMutations = recentMutations;
         this.log = log;
         this.brokenAt = brokenAt;
     }
 
     /** {@link #UNKNOWN} if neither memory nor the log has the mutation. Throws {@code LogException} if the log is damaged. */
     public long ballotAt(long decree) {
-        Mutation inMemory = history.find(decree);
+        Mutation inMemory = recentMutations.find(decree);
         if (inMemory != null) {
             return inMemory.ballot().number();
         }
@@ -44,7 +44,7 @@ public final class Lineage {
 
     /** True if the rows cannot be compared with a primary's history, so that only a checkpoint can replace them safely. */
     boolean isBroken() {
-        return brokenAt == history.committed();
+        return brokenAt == recentMutations.committed();
     }
 
     /** A checkpoint replaced engine and log. */

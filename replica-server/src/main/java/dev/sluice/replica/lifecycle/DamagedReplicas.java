@@ -67,14 +67,14 @@ final class DamagedReplicas {
     /** Reopens failed replicas that hold the only copy once their disk is healthy, and takes diverged learners out of service. */
     void recover() {
         for (Replica replica : table.open()) {
-            PartitionDirective told = replica.lastDirective();
-            if (replica.hasDiverged() && told != null && !table.isChanging(replica.gpid())) {
-                takeOutOfService(replica, told);
+            PartitionDirective lastDirective = replica.lastDirective();
+            if (replica.hasDiverged() && lastDirective != null && !table.isChanging(replica.gpid())) {
+                takeOutOfService(replica, lastDirective);
             } else if (replica.isWaitingForNodeRecovery() && mayReopen(replica.gpid(), replica.path())) {
                 LOG.info(
                         "{}: reopening the replica, because it holds the only copy and its disk is healthy",
                         replica.gpid());
-                release(replica, told, true, () -> reopen(replica.gpid(), replica.path(), told));
+                release(replica, lastDirective, true, () -> reopen(replica.gpid(), replica.path(), lastDirective));
             }
         }
         table.damaged().forEach((gpid, damage) -> {
@@ -112,11 +112,11 @@ final class DamagedReplicas {
     }
 
     /** Blocks. */
-    private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective told) {
+    private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective lastDirective) {
         ReplicaDirectory directory = new ReplicaDirectory(services.files(), path);
         ReplicaDirectory.Identity identity = null;
         try {
-            identity = readOrRebuild(gpid, directory, told);
+            identity = readOrRebuild(gpid, directory, lastDirective);
             opener.open(gpid, directory, identity, opened -> {
                 services.corruptions().onIntact(gpid);
                 table.putOpen(gpid, opened);
@@ -138,19 +138,19 @@ final class DamagedReplicas {
 
     /** The meta leader knows all that {@code replica.json} holds, so the last copy of a partition is not lost with that file. */
     private ReplicaDirectory.Identity readOrRebuild(
-            Gpid gpid, ReplicaDirectory directory, @Nullable PartitionDirective told) throws IOException {
+            Gpid gpid, ReplicaDirectory directory, @Nullable PartitionDirective lastDirective) throws IOException {
         try {
             return directory.read();
         } catch (CorruptFileException e) {
-            if (told == null || !isOnlyMember(told)) {
+            if (lastDirective == null || !isOnlyMember(lastDirective)) {
                 throw e;
             }
             LOG.warn("{}: {}; rebuilding the file from the meta leader's configuration", gpid, e.getMessage());
             ReplicaDirectory.Identity rebuilt = new ReplicaDirectory.Identity(
                     clusterId.get(),
                     gpid,
-                    told.getApp(),
-                    GroupMessages.configuration(told).ballot());
+                    lastDirective.getApp(),
+                    GroupMessages.configuration(lastDirective).ballot());
             directory.write(rebuilt);
             return rebuilt;
         }

@@ -49,7 +49,7 @@ final class ReplicaCloser {
     /** Runs the action once the replica's load work has stopped, because a late write would recreate the directory. */
     private void afterItsWork(Replica closed, Runnable action) {
         CompletableFuture<Boolean> inTime = new CompletableFuture<>();
-        var unused = closed.hooks().ended().whenComplete((nothing, failure) -> inTime.complete(true));
+        var unused = closed.loads().ended().whenComplete((nothing, failure) -> inTime.complete(true));
         EventLoop.Timer timer = control.schedule(WORK_END_MS_MAX, () -> inTime.complete(false));
         // Submit from the loop: a new pool thread inherits the submitter's priority, which is low for load threads.
         var unusedToo = inTime.thenAcceptAsync(

@@ -73,14 +73,15 @@ final class ReplicaCreator {
 
     /** Called when the leader removes the replica. Forgets a refusal under an older ballot. */
     void onRemoved(Gpid gpid, long ballot) {
-        refusedPrimaries.computeIfPresent(gpid, (any, said) -> ballot > said.getBallot() ? null : said);
+        refusedPrimaries.computeIfPresent(
+                gpid, (any, refusalReport) -> ballot > refusalReport.getBallot() ? null : refusalReport);
     }
 
     /** Creates the replica, or reports why not. {@code learns} is true if it gets its data from another replica. */
     void create(Gpid gpid, PartitionDirective directive, boolean learns) {
-        ReplicaReport said = refusedPrimaries.get(gpid);
-        if (said != null && directive.getBallot() <= said.getBallot()) {
-            onReport.accept(said.deepCopy().setWantsNewBallot(canCreate(gpid, directive)));
+        ReplicaReport refusalReport = refusedPrimaries.get(gpid);
+        if (refusalReport != null && directive.getBallot() <= refusalReport.getBallot()) {
+            onReport.accept(refusalReport.deepCopy().setWantsNewBallot(canCreate(gpid, directive)));
             return;
         }
         refusedPrimaries.remove(gpid);
@@ -92,8 +93,10 @@ final class ReplicaCreator {
         }
         ReplicaDirectory directory;
         try {
-            DataDirectory home = damage == null ? place(gpid) : services.disks().of(damage.path());
-            directory = new ReplicaDirectory(services.files(), home.path().resolve(gpid.toString()));
+            DataDirectory dataDirectory =
+                    damage == null ? place(gpid) : services.disks().of(damage.path());
+            directory =
+                    new ReplicaDirectory(services.files(), dataDirectory.path().resolve(gpid.toString()));
         } catch (IOException e) {
             LOG.error("{}: cannot create the replica: {}", gpid, e.getMessage());
             refuse(gpid, directive, String.valueOf(e.getMessage()));

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * confined to the control loop.
  */
 final class ReplicaTable {
-    private final Consumer<PartitionDirective> obey;
+    private final Consumer<PartitionDirective> directiveHandler;
     private final Map<Gpid, Replica> open = new ConcurrentSkipListMap<>();
     private final Map<Gpid, DamagedReplica> damaged = new TreeMap<>();
     private final Map<Gpid, Change> changes = new TreeMap<>();
@@ -44,14 +44,14 @@ final class ReplicaTable {
         }
     }
 
-    /** Creates the table; {@code obey} receives a replica's deferred directive, if any, when its transition ends. */
-    ReplicaTable(Consumer<PartitionDirective> obey) {
-        this.obey = obey;
+    /** Creates the table; {@code directiveHandler} receives a replica's deferred directive, if any, when its transition ends. */
+    ReplicaTable(Consumer<PartitionDirective> directiveHandler) {
+        this.directiveHandler = directiveHandler;
     }
 
     /** Returns the directive with the higher ballot, or the later one on a tie. */
-    static PartitionDirective newer(@Nullable PartitionDirective before, PartitionDirective said) {
-        return before == null || before.getBallot() <= said.getBallot() ? said : before;
+    static PartitionDirective newer(@Nullable PartitionDirective before, PartitionDirective received) {
+        return before == null || before.getBallot() <= received.getBallot() ? received : before;
     }
 
     @Nullable
@@ -133,7 +133,7 @@ final class ReplicaTable {
     void settle(Gpid gpid) {
         PartitionDirective newest = endTransition(gpid);
         if (newest != null) {
-            obey.accept(newest);
+            directiveHandler.accept(newest);
         }
     }
 
@@ -145,15 +145,15 @@ final class ReplicaTable {
 
     /** Counts the matching replicas in a data directory, including those being created. */
     long count(DataDirectory directory, Predicate<Gpid> which) {
-        long there = open.values().stream()
+        long openCount = open.values().stream()
                 .filter(replica -> which.test(replica.gpid()) && replica.path().startsWith(directory.path()))
                 .count();
-        long coming = changes.entrySet().stream()
+        long pendingCount = changes.entrySet().stream()
                 .filter(each -> which.test(each.getKey()) && !open.containsKey(each.getKey()))
                 .filter(each ->
                         each.getValue().path != null && each.getValue().path.startsWith(directory.path()))
                 .count();
-        return there + coming;
+        return openCount + pendingCount;
     }
 
     void clear() {

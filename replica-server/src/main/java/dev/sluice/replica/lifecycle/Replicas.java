@@ -132,23 +132,23 @@ public final class Replicas implements ReplicaLookup {
 
     /** Opens all replicas found on disk. Must complete before any other call. */
     public CompletableFuture<Void> openAll() {
-        CompletableFuture<ReplicaDiscovery> looked = new CompletableFuture<>();
+        CompletableFuture<ReplicaDiscovery> discovered = new CompletableFuture<>();
         List<Path> data =
                 services.disks().usable().stream().map(DataDirectory::path).toList();
         services.maintenance(data.get(0)).execute(() -> {
             ReplicaDiscovery found = new ReplicaDiscovery(services.files(), clusterId.get(), garbage);
             found.scan(data);
-            looked.complete(found);
+            discovered.complete(found);
         });
-        return looked.thenCompose(found -> {
+        return discovered.thenCompose(found -> {
             List<CompletableFuture<Void>> opened = new ArrayList<>();
             for (ReplicaDiscovery.Found each : found.all()) {
                 CompletableFuture<Void> done = new CompletableFuture<>();
                 opened.add(done);
                 services.maintenance(each.directory().path()).execute(() -> openFound(each, done));
             }
-            CompletableFuture<Void> noted = new CompletableFuture<>();
-            opened.add(noted);
+            CompletableFuture<Void> registered = new CompletableFuture<>();
+            opened.add(registered);
             control.execute(() -> {
                 newReplicas.onFound(found);
                 found.unidentified().forEach((gpid, damage) -> {
@@ -156,7 +156,7 @@ public final class Replicas implements ReplicaLookup {
                     services.corruptions().onFound(gpid);
                     table.putDamaged(gpid, damage);
                 });
-                noted.complete(null);
+                registered.complete(null);
             });
             return CompletableFuture.allOf(opened.toArray(new CompletableFuture<?>[0]));
         });

@@ -21,7 +21,7 @@ final class CrashLoopGuard {
 
     private final FileSystem files;
     private final Path file;
-    private int deaths;
+    private int crashes;
     private int working;
 
     /** The newest load that had worked when the server last crashed. */
@@ -34,16 +34,16 @@ final class CrashLoopGuard {
         this.file = file;
         read();
         this.newestLoadId = suspectLoadId == Long.MAX_VALUE ? 0 : suspectLoadId;
-        if (deaths > 1) {
+        if (crashes > 1) {
             LOG.warn(
                     "The last {} runs of this server ended during bulk loads; download concurrency is reduced"
                             + " until those loads have ended",
-                    deaths);
+                    crashes);
         }
     }
 
     synchronized int count() {
-        return deaths;
+        return crashes;
     }
 
     /** Loads with a higher id have no part in the counted crashes. */
@@ -53,26 +53,26 @@ final class CrashLoopGuard {
 
     /** Returns the download limit, halved for each crash after the first. */
     synchronized int slots(int allowed) {
-        return deaths < 2 || allowed == 0 ? allowed : Math.max(1, allowed >> Math.min(deaths - 1, Integer.SIZE - 1));
+        return crashes < 2 || allowed == 0 ? allowed : Math.max(1, allowed >> Math.min(crashes - 1, Integer.SIZE - 1));
     }
 
     synchronized void onWorkStarted(long loadId) {
         if (working++ == 0 || loadId > newestLoadId) {
             newestLoadId = Math.max(newestLoadId, loadId);
-            write(deaths + 1);
+            write(crashes + 1);
         }
     }
 
     synchronized void onWorkEnded() {
         if (--working == 0) {
-            write(deaths);
+            write(crashes);
         }
     }
 
     /** Resets the count once the suspect loads have ended. */
     synchronized void reset() {
-        if (deaths > 0) {
-            deaths = 0;
+        if (crashes > 0) {
+            crashes = 0;
             write(working == 0 ? 0 : 1);
         }
     }
@@ -89,7 +89,7 @@ final class CrashLoopGuard {
             String[] words = US_ASCII.decode(text.flip()).toString().split(" ", 2);
             // Earlier releases stored only the count, which then ends with the first moment without a load.
             suspectLoadId = words.length == 2 ? Long.parseLong(words[1]) : Long.MAX_VALUE;
-            deaths = Integer.parseInt(words[0]);
+            crashes = Integer.parseInt(words[0]);
         } catch (IOException | NumberFormatException e) {
             LOG.warn("{} cannot be read: resetting the count of crashes during bulk loads", file, e);
         }

@@ -14,7 +14,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.driver.HistoryPin;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.internal.PartitionLoadReport;
@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 final class GroupDriver {
     private static final Logger LOG = LoggerFactory.getLogger(GroupDriver.class);
 
-    private final LoadHost host;
+    private final LoadTarget target;
     private final BooleanSupplier isRelayed;
-    private final Consumer<DownloadSource> onPlace;
+    private final Consumer<DownloadSource> onDownloadSource;
     private GroupLoad group = GroupLoad.BEGIN;
     private boolean closed;
     /** Starts above the sequence numbers of an earlier process under the same ballot, which members may remember. */
@@ -46,13 +46,13 @@ final class GroupDriver {
      * Creates the driver.
      *
      * @param isRelayed whether members download from each other
-     * @param onPlace receives this replica's own download source
+     * @param onDownloadSource receives this replica's own download source
      */
-    GroupDriver(LoadHost host, BooleanSupplier isRelayed, Consumer<DownloadSource> onPlace) {
-        this.host = host;
+    GroupDriver(LoadTarget target, BooleanSupplier isRelayed, Consumer<DownloadSource> onDownloadSource) {
+        this.target = target;
         this.isRelayed = isRelayed;
-        this.onPlace = onPlace;
-        this.sequence = host.loop().wallMs();
+        this.onDownloadSource = onDownloadSource;
+        this.sequence = target.loop().wallMs();
     }
 
     void onBallot() {
@@ -68,7 +68,7 @@ final class GroupDriver {
     }
 
     void onPreparing(long loadId) {
-        group = group.onPreparing(loadId, host.loop().nowMs());
+        group = group.onPreparing(loadId, target.loop().nowMs());
     }
 
     void onPrepared(long loadId) {
@@ -91,17 +91,17 @@ final class GroupDriver {
     /** The primary counts as staged only once it has pinned the write history, and fails the load if it cannot. */
     private Map<HostPort, MemberReport> reportedMembers() {
         LoadOrder order = group.order();
-        MemberReport own = group.members().get(host.self());
+        MemberReport own = group.members().get(target.self());
         if (!order.stagesWithKeptWrites() || own == null || own.loadId() != order.loadId()) {
             return group.members();
         }
-        HistoryPin pin = host.historyPin(order.loadId());
+        HistoryPin pin = target.historyPin(order.loadId());
         Map<HostPort, MemberReport> members = new TreeMap<>(group.members());
         String refusal = pin.refusal();
         if (refusal != null) {
-            members.put(host.self(), own.failedBy(new LoadError(ErrorCode.ERR_INVALID_STATE, refusal)));
+            members.put(target.self(), own.failedBy(new LoadError(ErrorCode.ERR_INVALID_STATE, refusal)));
         } else if (!pin.isReady() && own.isReadyToPublish()) {
-            members.put(host.self(), own.verifying("waiting until the write history is pinned"));
+            members.put(target.self(), own.verifying("waiting until the write history is pinned"));
         }
         return members;
     }
@@ -111,17 +111,17 @@ final class GroupDriver {
     }
 
     private GroupView view() {
-        ReplicaView view = host.view();
+        ReplicaView view = target.view();
         return new GroupView(
-                host.self(),
+                target.self(),
                 view.isPrimary(),
                 view.serving(),
                 view.configuration().secondaries(),
                 view.configuration().learners(),
                 view.configuration().minReplicaCount(),
                 isRelayed.getAsBoolean(),
-                host.publishedLoadId(),
-                host.loop().nowMs());
+                target.publishedLoadId(),
+                target.loop().nowMs());
     }
 
     /** Ignores events after closing, when the replica can no longer be queried. */
@@ -134,27 +134,27 @@ final class GroupDriver {
     }
 
     private void perform(GroupEffect effect) {
-        if (effect instanceof GroupEffect.SendOrder tell) {
-            sendOrder(tell);
+        if (effect instanceof GroupEffect.SendOrder send) {
+            sendOrder(send);
         } else if (effect instanceof GroupEffect.ReadAt readAt) {
-            onPlace.accept(readAt.place());
+            onDownloadSource.accept(readAt.place());
         } else if (effect instanceof GroupEffect.Propose propose) {
             propose(propose);
         } else if (effect instanceof GroupEffect.Report) {
-            host.reportChanged();
+            target.reportChanged();
         } else if (effect instanceof GroupEffect.RecheckLater again) {
-            host.loop().schedule(again.afterMs(), () -> applyEvent(view -> group.onTime(view)));
+            target.loop().schedule(again.afterMs(), () -> applyEvent(view -> group.onTime(view)));
         } else {
             throw new IllegalStateException("unhandled effect " + effect);
         }
     }
 
-    private void sendOrder(GroupEffect.SendOrder tell) {
-        GroupOrder order = new GroupOrder(host.view().ballot(), ++sequence, tell.place(), tell.order());
-        host.sendGroupLoad(
-                tell.member(), LoadWire.request(host.gpid(), host.self(), order, tell.member()), (reply, error) -> {
+    private void sendOrder(GroupEffect.SendOrder send) {
+        GroupOrder order = new GroupOrder(target.view().ballot(), ++sequence, send.place(), send.order());
+        target.sendGroupLoad(
+                send.member(), LoadWire.request(target.gpid(), target.self(), order, send.member()), (reply, error) -> {
                     if (error == null && reply != null && reply.isSetState()) {
-                        LoadWire.reports(Map.of(Wire.address(tell.member()), reply.getState()))
+                        LoadWire.reports(Map.of(Wire.address(send.member()), reply.getState()))
                                 .forEach(this::onReport);
                     }
                 });
@@ -162,10 +162,10 @@ final class GroupDriver {
 
     private void propose(GroupEffect.Propose propose) {
         Publish publish = MemberDriver.publish(propose.order());
-        LOG.info("{}: all members have staged load {}; publishing", host.gpid(), publish.loadId());
-        host.proposePublish(publish, (decree, error) -> {
+        LOG.info("{}: all members have staged load {}; publishing", target.gpid(), publish.loadId());
+        target.proposePublish(publish, (decree, error) -> {
             if (error != null) {
-                LOG.info("{}: publish of load {}: {}", host.gpid(), publish.loadId(), error.getMessage());
+                LOG.info("{}: publish of load {}: {}", target.gpid(), publish.loadId(), error.getMessage());
             }
             group = group.onProposalEnded(propose.attempt());
         });

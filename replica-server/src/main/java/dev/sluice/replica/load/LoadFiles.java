@@ -3,7 +3,7 @@ package dev.sluice.replica.load;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.load.member.MemberState;
 import dev.sluice.bulkload.transfer.StagedCopy;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.mutation.Change.Publish;
 import java.io.IOException;
@@ -22,7 +22,7 @@ final class LoadFiles {
     static final String BEFORE_DELETE = "load.before-delete";
     static final String DELETED = "load.deleted";
 
-    private final LoadHost host;
+    private final LoadTarget target;
     private final NodeLoads node;
     private final StagedLoadStore disk;
 
@@ -30,17 +30,17 @@ final class LoadFiles {
     /** Of the staged manifest. Computing it serializes the manifest, which is too slow for every check during a publish. */
     private String digest = "";
 
-    LoadFiles(LoadHost host, NodeLoads node) {
-        this.host = host;
+    LoadFiles(LoadTarget target, NodeLoads node) {
+        this.target = target;
         this.node = node;
-        this.disk = new StagedLoadStore(node.files(), host.loadDirectory());
+        this.disk = new StagedLoadStore(node.files(), target.loadDirectory());
 
-        node.reservations(host.loadDirectory()).addCache(disk.cache());
+        node.reservations(target.loadDirectory()).addCache(disk.cache());
     }
 
     /** Called when the replica closes. */
     void close() {
-        node.reservations(host.loadDirectory()).removeCache(disk.cache());
+        node.reservations(target.loadDirectory()).removeCache(disk.cache());
     }
 
     StagedLoadStore disk() {
@@ -60,18 +60,18 @@ final class LoadFiles {
             staged = newest.staged().orElse(null);
             if (staged == null) {
                 found = MemberState.foundPart(loadId);
-                node.reservations(host.loadDirectory())
+                node.reservations(target.loadDirectory())
                         .restore(disk.staging(loadId).path(), disk.missingBytes(loadId));
             } else {
                 Manifest manifest = staged.manifest();
                 digest = manifest.digest();
                 found = MemberState.foundStaged(loadId, StagingAttempt.totals(manifest), newest.fullChecks());
                 StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(loadId));
-                node.relayServer().offer(host.gpid(), loadId, digest, copy);
+                node.relayServer().offer(target.gpid(), loadId, digest, copy);
             }
-            LOG.info("{}: found load {} on disk, {}", host.gpid(), loadId, found.message());
+            LOG.info("{}: found load {} on disk, {}", target.gpid(), loadId, found.message());
         } catch (IOException e) {
-            LOG.warn("{}: cannot read the staged load; its files will be downloaded again if needed", host.gpid(), e);
+            LOG.warn("{}: cannot read the staged load; its files will be downloaded again if needed", target.gpid(), e);
         }
         return found;
     }
@@ -90,7 +90,7 @@ final class LoadFiles {
     List<Path> of(Publish publish) {
         StagedSet set = staged;
         if (set == null) {
-            throw new IllegalStateException(host.gpid() + ": load " + publish.loadId() + " is not staged");
+            throw new IllegalStateException(target.gpid() + ": load " + publish.loadId() + " is not staged");
         }
         return set.files();
     }
@@ -103,7 +103,7 @@ final class LoadFiles {
      */
     void delete(long upToLoadId, CompletableFuture<?> unused, Consumer<@Nullable Throwable> ended) {
         staged = null;
-        node.relayServer().withdraw(host.gpid(), upToLoadId);
+        node.relayServer().withdraw(target.gpid(), upToLoadId);
         var unusedToo = unused.thenRun(() -> startDelete(upToLoadId, ended));
     }
 
@@ -120,7 +120,7 @@ final class LoadFiles {
         try {
             node.faults().reached(BEFORE_DELETE);
             disk.deleteUpTo(upToLoadId);
-            host.discardPrepared();
+            target.discardPrepared();
             disk.cache().measure();
             node.faults().reached(DELETED);
         } catch (IOException | EngineException e) {
@@ -128,7 +128,7 @@ final class LoadFiles {
             return;
         }
         // Release all reservations: a replica starts its next load only after this deletion has been reported.
-        node.reservations(host.loadDirectory()).releaseBelow(host.loadDirectory());
+        node.reservations(target.loadDirectory()).releaseBelow(target.loadDirectory());
         ended.accept(null);
     }
 }

@@ -7,7 +7,7 @@ import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.wire.internal.LoadProgressRequest;
 import dev.sluice.wire.internal.PartitionLoadReport;
 import java.util.Map;
@@ -26,21 +26,21 @@ final class LoadProgressReporter {
     /** Delay before resending a report that was not acknowledged. */
     private static final long RETRY_MS = 300;
 
-    private final LoadHost host;
+    private final LoadTarget target;
     private final NodeLoads node;
     private final GroupDriver group;
     private final SwitchPriority priority;
     private final Supplier<MemberLoad> load;
     private final UnaryOperator<MemberReport> amend;
-    private final IntSupplier waitBefore;
-    private final Runnable giveWay;
+    private final IntSupplier queuePosition;
+    private final Runnable onDispensable;
     private @Nullable DownloadProgress progress;
     private MemberReport report;
     private long sequence;
     /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
-    private long aloneLoadId;
+    private long outsideGroupLoadId;
 
-    private boolean planned;
+    private boolean isScheduled;
     private boolean isPostponed;
     private boolean closed;
 
@@ -48,26 +48,26 @@ final class LoadProgressReporter {
      * Creates the reporter.
      *
      * @param amend adds what the state machine does not know
-     * @param waitBefore the number of replicas ahead of this one in the queue for a download slot
-     * @param giveWay called when this replica's node blocks the load and the group can do without it
+     * @param queuePosition the number of replicas ahead of this one in the queue for a download slot
+     * @param onDispensable called when this replica's node blocks the load and the group can do without it
      */
     LoadProgressReporter(
-            LoadHost host,
+            LoadTarget target,
             NodeLoads node,
             GroupDriver group,
             SwitchPriority priority,
             Supplier<MemberLoad> load,
             UnaryOperator<MemberReport> amend,
-            IntSupplier waitBefore,
-            Runnable giveWay) {
-        this.host = host;
+            IntSupplier queuePosition,
+            Runnable onDispensable) {
+        this.target = target;
         this.node = node;
         this.group = group;
         this.priority = priority;
         this.load = load;
         this.amend = amend;
-        this.waitBefore = waitBefore;
-        this.giveWay = giveWay;
+        this.queuePosition = queuePosition;
+        this.onDispensable = onDispensable;
         this.sequence = node.nextReportSequence();
         this.report = current();
     }
@@ -80,20 +80,20 @@ final class LoadProgressReporter {
     /** The report for the meta leader, if it has sent a load directive to this replica outside a group; otherwise null. */
     @Nullable
     PartitionLoadReport reportOutsideGroup() {
-        if (host.isInGroup() || aloneLoadId == 0) {
+        if (target.isInGroup() || outsideGroupLoadId == 0) {
             return null;
         }
-        return LoadWire.report(aloneLoadId, Map.of(host.self(), report));
+        return LoadWire.report(outsideGroupLoadId, Map.of(target.self(), report));
     }
 
     /** Called when the leader sends a load directive to this replica outside a group. */
     void onDirectiveOutsideGroup(long loadId) {
-        aloneLoadId = loadId;
+        outsideGroupLoadId = loadId;
     }
 
     /** Called when the replica is in a group. */
     void onGroup() {
-        aloneLoadId = 0;
+        outsideGroupLoadId = 0;
     }
 
     /** Records the download progress; null if there is no download any more. */
@@ -112,13 +112,13 @@ final class LoadProgressReporter {
     void reportNow() {
         sequence = node.nextReportSequence();
         report = current();
-        if (host.view().isPrimary()) {
-            group.onReport(host.self(), report);
-            if (group.canDropMember(host.self())) {
-                giveWay.run();
+        if (target.view().isPrimary()) {
+            group.onReport(target.self(), report);
+            if (group.canDropMember(target.self())) {
+                onDispensable.run();
             }
-        } else if (aloneLoadId != 0) {
-            host.reportChanged();
+        } else if (outsideGroupLoadId != 0) {
+            target.reportChanged();
         } else if (!isPostponed) {
             isPostponed = priority.postpone(() -> {
                 isPostponed = false;
@@ -131,23 +131,23 @@ final class LoadProgressReporter {
     }
 
     private void reportToPrimary() {
-        HostPort primary = host.view().primary();
-        if (primary == null || report.hasNoLoad() || primary.equals(host.self())) {
+        HostPort primary = target.view().primary();
+        if (primary == null || report.hasNoLoad() || primary.equals(target.self())) {
             return;
         }
         LoadProgressRequest request = new LoadProgressRequest();
-        request.setGpid(Wire.gpid(host.gpid()));
-        request.setBallot(host.view().ballot().number());
-        request.setMember(Wire.address(host.self()));
+        request.setGpid(Wire.gpid(target.gpid()));
+        request.setBallot(target.view().ballot().number());
+        request.setMember(Wire.address(target.self()));
         request.setState(LoadWire.wire(report));
-        long told = sequence;
-        host.sendProgress(request, (reply, error) -> {
+        long sentSequence = sequence;
+        target.sendProgress(request, (reply, error) -> {
             ErrorCode answer = error != null || reply == null ? ErrorCode.ERR_TIMEOUT : Wire.error(reply.getErr());
-            if (closed || told != sequence) {
+            if (closed || sentSequence != sequence) {
                 return;
             }
-            if (answer == LoadHost.DISPENSABLE) {
-                giveWay.run();
+            if (answer == LoadTarget.DISPENSABLE) {
+                onDispensable.run();
             } else if (!answer.isOk()) {
                 scheduleReport(RETRY_MS);
             }
@@ -155,10 +155,10 @@ final class LoadProgressReporter {
     }
 
     private void scheduleReport(long delayMs) {
-        if (!planned) {
-            planned = true;
-            host.loop().schedule(delayMs, () -> {
-                planned = false;
+        if (!isScheduled) {
+            isScheduled = true;
+            target.loop().schedule(delayMs, () -> {
+                isScheduled = false;
                 if (!closed) {
                     reportNow();
                 }
@@ -168,6 +168,6 @@ final class LoadProgressReporter {
 
     private MemberReport current() {
         return amend.apply(MemberReport.of(
-                load.get(), progress, node.delayReasons(waitBefore.getAsInt()), sequence, host.incarnation()));
+                load.get(), progress, node.delayReasons(queuePosition.getAsInt()), sequence, target.incarnation()));
     }
 }

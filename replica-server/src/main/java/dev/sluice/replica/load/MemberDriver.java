@@ -17,8 +17,8 @@ import dev.sluice.bulkload.transfer.GroupRelay;
 import dev.sluice.bulkload.transfer.Relay;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
-import dev.sluice.replica.driver.LoadHooks;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
+import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.MutationCodec;
 import dev.sluice.wire.WireErrorCode;
@@ -38,15 +38,15 @@ import org.slf4j.LoggerFactory;
  * Drives the loads of one replica: passes events from the replica and the leader to {@link MemberLoad} and performs the resulting effects.
  * Confined to the replica's event loop.
  */
-final class MemberDriver implements LoadHooks {
+final class MemberDriver implements ReplicaLoads {
     private static final Logger LOG = LoggerFactory.getLogger(MemberDriver.class);
 
-    private final LoadHost host;
+    private final LoadTarget target;
     private final NodeLoads node;
     private final LoadFiles files;
     private final GroupDriver group;
     private final SlotRequest slot;
-    private final LoadProgressReporter teller;
+    private final LoadProgressReporter progressReporter;
     private final PublishStaging staging;
     private final SwitchPriority priority;
     private MemberLoad load;
@@ -54,21 +54,22 @@ final class MemberDriver implements LoadHooks {
     private Ballot ballot = Ballot.NONE;
     private long groupSequence;
     /** The source from which this replica downloads the load's files. */
-    private volatile DownloadSource place = DownloadSource.STORE;
+    private volatile DownloadSource downloadSource = DownloadSource.STORE;
 
     private boolean closed;
 
-    MemberDriver(LoadHost host, NodeLoads node) {
-        this.host = host;
+    MemberDriver(LoadTarget target, NodeLoads node) {
+        this.target = target;
         this.node = node;
-        this.files = new LoadFiles(host, node);
-        this.group = new GroupDriver(host, node::isRelayed, now -> place = now);
-        this.slot = new SlotRequest(node.slots(), host.loop(), host.gpid().appId(), host.gpid() + "@" + host.self());
-        this.load = MemberLoad.begin(files.find(), host);
-        this.staging = new PublishStaging(host, node, this::stagedFiles, this::reportNow);
-        this.priority = new SwitchPriority(node.switches(), host.loop());
-        this.teller = new LoadProgressReporter(
-                host, node, group, priority, () -> load, staging::amend, slot::ahead, this::failIfNodeBlocksLoad);
+        this.files = new LoadFiles(target, node);
+        this.group = new GroupDriver(target, node::isRelayed, now -> downloadSource = now);
+        this.slot = new SlotRequest(
+                node.slots(), target.loop(), target.gpid().appId(), target.gpid() + "@" + target.self());
+        this.load = MemberLoad.begin(files.find(), target);
+        this.staging = new PublishStaging(target, node, this::stagedFiles, this::reportNow);
+        this.priority = new SwitchPriority(node.switches(), target.loop());
+        this.progressReporter = new LoadProgressReporter(
+                target, node, group, priority, () -> load, staging::amend, slot::ahead, this::failIfNodeBlocksLoad);
         updateMetrics();
     }
 
@@ -77,7 +78,7 @@ final class MemberDriver implements LoadHooks {
     @Override
     public boolean isStaged(Publish publish) {
         if (publish.mode() == LoadMode.ROLLBACK) {
-            return host.keepsGeneration(publish.rollbackTo());
+            return target.keepsGeneration(publish.rollbackTo());
         }
         return load.has(publish.loadId()) && files.has(publish.manifestDigest());
     }
@@ -104,35 +105,35 @@ final class MemberDriver implements LoadHooks {
 
     @Override
     public @Nullable PartitionLoadReport report() {
-        return host.view().isPrimary() ? group.report() : teller.reportOutsideGroup();
+        return target.view().isPrimary() ? group.report() : progressReporter.reportOutsideGroup();
     }
 
     // ---- Events from the replica
 
     @Override
     public void onViewChanged() {
-        Ballot now = host.view().ballot();
+        Ballot now = target.view().ballot();
         if (!now.equals(ballot)) {
             ballot = now;
             groupSequence = 0;
             group.onBallot();
         }
-        if (host.isInGroup()) {
-            teller.onGroup();
+        if (target.isInGroup()) {
+            progressReporter.onGroup();
         }
-        teller.reportNow();
+        progressReporter.reportNow();
         group.onViewChanged();
-        applyOutcome(load.onViewChanged(host), "configuration changed");
+        applyOutcome(load.onViewChanged(target), "configuration changed");
     }
 
     @Override
     public void onPublished(Publish publish, long decree) {
-        applyOutcome(load.onPublished(publish.loadId(), decree, host), "published at decree " + decree);
+        applyOutcome(load.onPublished(publish.loadId(), decree, target), "published at decree " + decree);
     }
 
     @Override
     public void onDurable(long decree) {
-        applyOutcome(load.onDurable(decree, host), "durable up to decree " + decree);
+        applyOutcome(load.onDurable(decree, target), "durable up to decree " + decree);
     }
 
     @Override
@@ -141,38 +142,38 @@ final class MemberDriver implements LoadHooks {
         LoadOrder order = LoadWire.order(directive);
         order(order);
         group.onOrder(order);
-        teller.reportNow();
+        progressReporter.reportNow();
     }
 
     @Override
     public void onDirectiveWhileInactive(LoadDirective directive) {
-        LoadOrder order = LoadWire.order(directive).forMember(host.self());
-        teller.onDirectiveOutsideGroup(order.loadId());
-        applyOutcome(load.onOrderOutsideGroup(order, host), "order: " + order.goalName());
-        teller.reportNow();
+        LoadOrder order = LoadWire.order(directive).forMember(target.self());
+        progressReporter.onDirectiveOutsideGroup(order.loadId());
+        applyOutcome(load.onOrderOutsideGroup(order, target), "order: " + order.goalName());
+        progressReporter.reportNow();
     }
 
     @Override
-    public GroupLoadReply onGroupLoad(GroupOrder said) {
+    public GroupLoadReply onGroupLoad(GroupOrder received) {
         // Older ballots are already filtered out. Within a ballot, the highest sequence number wins.
-        if (said.sequence() >= groupSequence) {
-            place = said.place();
-            groupSequence = said.sequence();
-            order(said.order());
+        if (received.sequence() >= groupSequence) {
+            downloadSource = received.place();
+            groupSequence = received.sequence();
+            order(received.order());
         }
         GroupLoadReply reply = new GroupLoadReply();
         reply.setErr(WireErrorCode.of("ERR_OK"));
-        reply.setState(LoadWire.wire(teller.report()));
+        reply.setState(LoadWire.wire(progressReporter.report()));
         return reply;
     }
 
     private void order(LoadOrder wanted) {
-        applyOutcome(load.onOrder(wanted.forMember(host.self()), host), "order: " + wanted.goalName());
+        applyOutcome(load.onOrder(wanted.forMember(target.self()), target), "order: " + wanted.goalName());
     }
 
     @Override
-    public boolean onProgress(HostPort member, MemberReport said) {
-        group.onReport(member, said);
+    public boolean onProgress(HostPort member, MemberReport report) {
+        group.onReport(member, report);
         return group.canDropMember(member);
     }
 
@@ -181,9 +182,9 @@ final class MemberDriver implements LoadHooks {
         closed = true;
         node.forget(this);
         files.close();
-        node.relayServer().withdraw(host.gpid(), load.state().loadId());
+        node.relayServer().withdraw(target.gpid(), load.state().loadId());
         group.close();
-        teller.close();
+        progressReporter.close();
         priority.close();
         staging.stop();
         StagingAttempt running = work;
@@ -193,7 +194,7 @@ final class MemberDriver implements LoadHooks {
         slot.releaseAfter(ended());
         // Only after the work has ended, because work that has just started may still reserve space.
         var unused = ended().whenComplete((nothing, failure) ->
-                node.reservations(host.loadDirectory()).releaseBelow(host.loadDirectory()));
+                node.reservations(target.loadDirectory()).releaseBelow(target.loadDirectory()));
     }
 
     @Override
@@ -211,7 +212,7 @@ final class MemberDriver implements LoadHooks {
         MemberState before = load.state();
         for (MemberState next : outcome.passed()) {
             if (!next.name().equals(before.name())) {
-                LOG.info("{}: load {} {} -> {} ({})", host.gpid(), next.loadId(), before.name(), next.name(), why);
+                LOG.info("{}: load {} {} -> {} ({})", target.gpid(), next.loadId(), before.name(), next.name(), why);
                 node.counts().reached(next);
             }
             before = next;
@@ -220,16 +221,16 @@ final class MemberDriver implements LoadHooks {
         updateMetrics();
         long switching = load.switchingLoadId();
         priority.follow(
-                switching, switching != 0 && load.isToPublish() && host.view().isPrimary());
+                switching, switching != 0 && load.isToPublish() && target.view().isPrimary());
         boolean isStagingChanged = staging.follow(load.findOrderToStagePublish());
         outcome.effects().forEach(this::perform);
         if (!outcome.passed().isEmpty() || isStagingChanged) {
-            teller.reportNow();
+            progressReporter.reportNow();
         }
     }
 
     private void reportNow() {
-        teller.reportNow();
+        progressReporter.reportNow();
     }
 
     /** Updates the load metrics after a state change. */
@@ -241,7 +242,7 @@ final class MemberDriver implements LoadHooks {
 
     /** Fails this replica if its node blocks the load, so that another node can replace it. It may return as a learner and retry. */
     private void failIfNodeBlocksLoad() {
-        load.findNodeLocalFailure().or(staging::findNodeLocalFailure).ifPresent(host::failReplica);
+        load.findNodeLocalFailure().or(staging::findNodeLocalFailure).ifPresent(target::failReplica);
     }
 
     private void perform(MemberEffect effect) {
@@ -257,8 +258,8 @@ final class MemberDriver implements LoadHooks {
             slot.release();
         } else if (effect instanceof MemberEffect.Fetch fetch) {
             begin(fetch.order(), fetch.attempt(), false, relay(fetch.order())).startFetch();
-        } else if (effect instanceof MemberEffect.CheckGeneration look) {
-            checkGenerationRetained(look);
+        } else if (effect instanceof MemberEffect.CheckGeneration check) {
+            checkGenerationRetained(check);
         } else if (effect instanceof MemberEffect.Verify verify) {
             begin(verify.order(), verify.attempt(), true, Relay.NONE)
                     .startVerify(set -> onLoop(() -> files.onStaged(set)));
@@ -271,12 +272,12 @@ final class MemberDriver implements LoadHooks {
         } else if (effect instanceof MemberEffect.Prepare prepare) {
             prepare(publish(prepare.order()));
         } else if (effect instanceof MemberEffect.Flush flush) {
-            host.flushSoon(flush.decree());
+            target.flushSoon(flush.decree());
         } else if (effect instanceof MemberEffect.SetTimer set) {
-            host.loop().schedule(set.afterMs(), () -> {
+            target.loop().schedule(set.afterMs(), () -> {
                 // The replica may be closed by now, and can then no longer be queried.
                 if (!closed) {
-                    applyOutcome(load.onTimer(set.timer(), host), "timer expired");
+                    applyOutcome(load.onTimer(set.timer(), target), "timer expired");
                 }
             });
         } else {
@@ -287,12 +288,12 @@ final class MemberDriver implements LoadHooks {
     private StagingAttempt begin(LoadOrder order, long attempt, boolean verifies, Relay relay) {
         StagingAttempt begun = new StagingAttempt(
                 node,
-                host.gpid(),
-                host.self(),
+                target.gpid(),
+                target.self(),
                 order,
                 files.disk(),
                 listener(attempt, verifies),
-                host::findBehindConflict,
+                target::findBehindConflict,
                 relay);
         work = begun;
         return begun;
@@ -300,25 +301,25 @@ final class MemberDriver implements LoadHooks {
 
     private Relay relay(LoadOrder fetched) {
         return new GroupRelay(
-                () -> place,
-                RelayFileServer.transport(host, fetched.loadId(), fetched.manifestDigest()),
+                () -> downloadSource,
+                RelayFileServer.transport(target, fetched.loadId(), fetched.manifestDigest()),
                 node.clock(),
                 GroupRelay.TIMEOUT_MS);
     }
 
-    private void checkGenerationRetained(MemberEffect.CheckGeneration look) {
-        long generation = publish(look.order()).rollbackTo();
-        boolean isKept = host.keepsGeneration(generation);
-        onWork(state -> state.onGenerationChecked(look.attempt(), generation, isKept), "generation " + generation);
+    private void checkGenerationRetained(MemberEffect.CheckGeneration check) {
+        long generation = publish(check.order()).rollbackTo();
+        boolean isKept = target.keepsGeneration(generation);
+        onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }
 
     private void prepare(Publish publish) {
         group.onPreparing(publish.loadId());
-        host.preparePublish(publish, stagedFiles(publish), error -> {
+        target.preparePublish(publish, stagedFiles(publish), error -> {
             if (error != null) {
                 LOG.info(
                         "{}: could not prepare load {} ahead of its publish: {}",
-                        host.gpid(),
+                        target.gpid(),
                         publish.loadId(),
                         error.getMessage());
             }
@@ -327,13 +328,13 @@ final class MemberDriver implements LoadHooks {
     }
 
     private void delete(long upToLoadId) {
-        teller.onProgress(null);
+        progressReporter.onProgress(null);
         files.delete(upToLoadId, staging.ended(), failure -> {
             if (failure != null) {
-                LOG.warn("{}: the staged files of load {} cannot be deleted yet", host.gpid(), upToLoadId, failure);
+                LOG.warn("{}: the staged files of load {} cannot be deleted yet", target.gpid(), upToLoadId, failure);
             }
             onLoop(() -> applyOutcome(
-                    failure == null ? load.onDeleted(upToLoadId, host) : load.onNotDeleted(upToLoadId),
+                    failure == null ? load.onDeleted(upToLoadId, target) : load.onNotDeleted(upToLoadId),
                     failure == null ? "deleted" : "not deleted"));
         });
     }
@@ -350,7 +351,7 @@ final class MemberDriver implements LoadHooks {
                 onLoop(() -> {
                     if (load.state().attempt() == attempt) {
                         slot.onProgress();
-                        teller.onProgress(now);
+                        progressReporter.onProgress(now);
                     }
                 });
             }
@@ -377,7 +378,7 @@ final class MemberDriver implements LoadHooks {
     }
 
     private void onLoop(Runnable task) {
-        host.loop().execute(() -> {
+        target.loop().execute(() -> {
             if (!closed) {
                 task.run();
             }

@@ -17,9 +17,8 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.driver.LoadHooks;
-import dev.sluice.replica.driver.LoadHooksFactory;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
+import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -37,14 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The resources shared by all loads on a node: block stores, download slots, throttle and threads. */
-public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
+public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLoads.class);
     private static final int WORKERS = 4;
     private static final long CRASH_REVIEW_MS = 500;
 
     private final World world;
     private final Optional<PublicKey> publicKey;
-    private final CrashLoopGuard deaths;
+    private final CrashLoopGuard crashGuard;
     private final TransferSlots slots;
     private final Downloader downloader;
     private final PartitionVerifier verifier;
@@ -136,9 +135,9 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
         this.world = world;
         this.running = new RunningLoads(world.clock);
         this.publicKey = LoadSettings.publicKey(world.config);
-        this.deaths = new CrashLoopGuard(world.files, world.atWork);
+        this.crashGuard = new CrashLoopGuard(world.files, world.atWork);
         this.slots = new TransferSlots(
-                deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
+                crashGuard.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
                 world.throttle.budget(),
                 world.clock);
         this.downloader = downloader;
@@ -179,16 +178,16 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     /** Why the node has fewer download slots than configured; empty if it has all. */
     private Optional<String> findReduction() {
         int configured = world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX);
-        int effective = deaths.slots(configured);
+        int effective = crashGuard.slots(configured);
         return effective == configured
                 ? Optional.empty()
-                : Optional.of(
-                        "the limit is lowered from " + configured + " to " + effective + " because the server crashed "
-                                + deaths.count() + " times in a row during loads; it is restored when those loads end");
+                : Optional.of("the limit is lowered from " + configured + " to " + effective
+                        + " because the server crashed " + crashGuard.count()
+                        + " times in a row during loads; it is restored when those loads end");
     }
 
     private synchronized void applyLimit() {
-        slots.setLimit(deaths.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)));
+        slots.setLimit(crashGuard.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)));
     }
 
     /**
@@ -202,10 +201,10 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
 
     /** Takes two idle reviews in a row, which gives the orders of a running load time to arrive. */
     private void reviewCrashes(EventLoop control, BooleanSupplier hearsLeader, boolean wasIdle) {
-        if (deaths.count() == 0) {
+        if (crashGuard.count() == 0) {
             return;
         }
-        boolean isIdle = hearsLeader.getAsBoolean() && !running.hasUnfinishedUpTo(deaths.suspectLoadId());
+        boolean isIdle = hearsLeader.getAsBoolean() && !running.hasUnfinishedUpTo(crashGuard.suspectLoadId());
         if (isIdle && wasIdle) {
             executeDelete(this::forgetCrashes);
         } else {
@@ -214,7 +213,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     }
 
     private void forgetCrashes() {
-        deaths.reset();
+        crashGuard.reset();
         applyLimit();
     }
 
@@ -252,8 +251,8 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
     }
 
     @Override
-    public LoadHooks attach(LoadHost host) {
-        return new MemberDriver(host, this);
+    public ReplicaLoads attach(LoadTarget target) {
+        return new MemberDriver(target, this);
     }
 
     FaultPoints faults() {
@@ -279,7 +278,7 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
 
     NodeDelayReasons delayReasons(int waitBefore) {
         return new NodeDelayReasons(
-                waitBefore, deaths.count(), throttle().state().hint());
+                waitBefore, crashGuard.count(), throttle().state().hint());
     }
 
     TransferSlots slots() {
@@ -325,18 +324,20 @@ public final class NodeLoads implements LoadHooksFactory, AutoCloseable {
 
     /** Called when a download or verification starts. */
     void onWorkStarted(long loadId) {
-        deaths.onWorkStarted(loadId);
+        crashGuard.onWorkStarted(loadId);
     }
 
     /** Called once for each {@link #onWorkStarted}, regardless of the outcome. */
     void onWorkEnded() {
-        deaths.onWorkEnded();
+        crashGuard.onWorkEnded();
     }
 
     /** Records the state of a replica's load, and restores the download limit when the last load that may have caused crashes ends. */
     void recordState(MemberDriver replica, MemberLoad load) {
         long ended = running.recordState(replica, load);
-        if (ended != 0 && ended <= deaths.suspectLoadId() && !running.hasUnfinishedUpTo(deaths.suspectLoadId())) {
+        if (ended != 0
+                && ended <= crashGuard.suspectLoadId()
+                && !running.hasUnfinishedUpTo(crashGuard.suspectLoadId())) {
             forgetCrashes();
         }
     }

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.time.Backoff;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.mutation.Change.Publish;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link LoadHost#stagePublish} on the load threads, from the moment that the files are verified until the partition's turn. The
+ * Runs {@link LoadTarget#stagePublish} on the load threads, from the moment that the files are verified until the partition's turn. The
  * replica reports itself as staged only after the first pass, so the publish finds little left to do. The publish never depends on this
  * work, so only a lack of disk space holds the load back. Confined to the replica's event loop.
  */
@@ -34,7 +34,7 @@ final class PublishStaging {
     private static final Backoff AWAITING_PIN = new Backoff(5, CATCH_UP_MS);
     private static final Backoff AFTER_FAILURE = new Backoff(CATCH_UP_MS, 30_000);
 
-    private final LoadHost host;
+    private final LoadTarget target;
     private final NodeLoads node;
     private final Function<Publish, List<Path>> stagedFiles;
     private final Runnable onReportChanged;
@@ -43,12 +43,13 @@ final class PublishStaging {
     private @Nullable Run run;
     private CompletableFuture<?> ended = CompletableFuture.completedFuture(null);
 
-    PublishStaging(LoadHost host, NodeLoads node, Function<Publish, List<Path>> stagedFiles, Runnable onReportChanged) {
-        this.host = host;
+    PublishStaging(
+            LoadTarget target, NodeLoads node, Function<Publish, List<Path>> stagedFiles, Runnable onReportChanged) {
+        this.target = target;
         this.node = node;
         this.stagedFiles = stagedFiles;
         this.onReportChanged = onReportChanged;
-        claimHolder = host.loadDirectory().resolve("kept-writes");
+        claimHolder = target.loadDirectory().resolve("kept-writes");
     }
 
     /** Starts, continues or stops the work. Returns true if that changes the report. */
@@ -63,7 +64,7 @@ final class PublishStaging {
                 Run next = new Run(wanted.get());
                 run = next;
                 // Deferred, so that the previous run has released its disk space.
-                var unused = ended.thenRun(() -> host.loop().execute(next::advance));
+                var unused = ended.thenRun(() -> target.loop().execute(next::advance));
             }
         }
         return didHoldBack != findHoldingBack().isPresent();
@@ -142,8 +143,8 @@ final class PublishStaging {
             if (run != this) {
                 return;
             }
-            if (order.keepsWrites() && !host.hasAppliedPin(order.loadId())) {
-                host.loop().schedule(AWAITING_PIN.delayMs(++pinChecks), this::advance);
+            if (order.keepsWrites() && !target.hasAppliedPin(order.loadId())) {
+                target.loop().schedule(AWAITING_PIN.delayMs(++pinChecks), this::advance);
                 return;
             }
             Publish publish = MemberDriver.publish(order);
@@ -178,11 +179,11 @@ final class PublishStaging {
             if (failures == 1) {
                 LOG.warn(
                         "{}: could not prepare load {} ahead of its publish: {}",
-                        host.gpid(),
+                        target.gpid(),
                         order.loadId(),
                         String.valueOf(failure));
             }
-            host.loop().schedule(failures == 0 ? CATCH_UP_MS : AFTER_FAILURE.delayMs(failures), this::advance);
+            target.loop().schedule(failures == 0 ? CATCH_UP_MS : AFTER_FAILURE.delayMs(failures), this::advance);
             if (!hasPassed) {
                 noSpace = failure instanceof NoSpaceException full ? full.error : null;
                 hasPassed = noSpace == null;
@@ -211,10 +212,10 @@ final class PublishStaging {
                 return;
             }
             try {
-                boolean hasMore = host.stagePublish(publish, files, PublishStaging.this::reserveSpace);
-                host.loop().execute(() -> owner.onStep(hasMore, null));
+                boolean hasMore = target.stagePublish(publish, files, PublishStaging.this::reserveSpace);
+                target.loop().execute(() -> owner.onStep(hasMore, null));
             } catch (RuntimeException | Error e) {
-                host.loop().execute(() -> owner.onStep(false, e));
+                target.loop().execute(() -> owner.onStep(false, e));
             } finally {
                 done.complete(null);
             }

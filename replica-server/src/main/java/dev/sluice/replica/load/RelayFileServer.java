@@ -7,7 +7,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.wire.internal.LoadPartReply;
 import dev.sluice.wire.internal.LoadPartRequest;
 import java.io.IOException;
@@ -73,19 +73,24 @@ public final class RelayFileServer {
     }
 
     /** Returns the transport that requests file parts from other members. */
-    static GroupRelay.Transport transport(LoadHost host, long loadId, String manifestDigest) {
+    static GroupRelay.Transport transport(LoadTarget target, long loadId, String manifestDigest) {
         return (member, file, offset, lengthMax) -> {
             LoadPartRequest request = new LoadPartRequest(
-                    Wire.gpid(host.gpid()), loadId, manifestDigest, file.name().value(), offset, lengthMax);
-            return requestPart(host, member, file, request);
+                    Wire.gpid(target.gpid()),
+                    loadId,
+                    manifestDigest,
+                    file.name().value(),
+                    offset,
+                    lengthMax);
+            return requestPart(target, member, file, request);
         };
     }
 
-    private static StagedCopy.Part requestPart(LoadHost host, HostPort member, SstFile file, LoadPartRequest request)
-            throws IOException {
+    private static StagedCopy.Part requestPart(
+            LoadTarget target, HostPort member, SstFile file, LoadPartRequest request) throws IOException {
         LoadPartReply reply;
         try {
-            reply = host.requestPart(member, request).join();
+            reply = target.requestPart(member, request).join();
         } catch (CompletionException e) {
             throw new IOException(member + ": " + e.getCause(), e);
         }

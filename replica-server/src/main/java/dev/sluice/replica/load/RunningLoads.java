@@ -40,11 +40,11 @@ final class RunningLoads {
         return unfinished.values().stream().anyMatch(each -> each <= loadId);
     }
 
-    private static void put(Map<MemberDriver, Since> those, MemberDriver replica, Since now, boolean isOne) {
-        if (isOne) {
-            those.merge(replica, now, (before, same) -> same.orOlder(before));
+    private static void put(Map<MemberDriver, Since> replicas, MemberDriver replica, Since now, boolean isIncluded) {
+        if (isIncluded) {
+            replicas.merge(replica, now, (before, same) -> same.orOlder(before));
         } else {
-            those.remove(replica);
+            replicas.remove(replica);
         }
     }
 

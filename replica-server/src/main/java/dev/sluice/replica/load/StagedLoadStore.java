@@ -73,23 +73,23 @@ final class StagedLoadStore {
         if (!files.exists(mark)) {
             return part;
         }
-        Matcher words = FORMAT.matcher(read(mark));
+        Matcher fields = FORMAT.matcher(read(mark));
         StagingDirectory directory = staging(loadId);
         Optional<Manifest> manifest = directory.findManifest();
-        boolean isWhole = words.matches()
+        boolean isComplete = fields.matches()
                 && manifest.isPresent()
-                && manifest.get().digest().equals(words.group(1))
+                && manifest.get().digest().equals(fields.group(1))
                 && directory.isComplete(manifest.get());
-        if (!isWhole) {
+        if (!isComplete) {
             return part;
         }
-        List<Path> repacked = repacked(directory, Integer.parseInt(words.group(3)));
-        if (bytes(repacked) != Long.parseLong(words.group(4))) {
+        List<Path> repacked = repacked(directory, Integer.parseInt(fields.group(3)));
+        if (bytes(repacked) != Long.parseLong(fields.group(4))) {
             return part;
         }
-        List<Path> taken = repacked.isEmpty() && words.group(5) == null ? directory.paths(manifest.get()) : repacked;
+        List<Path> taken = repacked.isEmpty() && fields.group(5) == null ? directory.paths(manifest.get()) : repacked;
         return new Found(
-                loadId, Optional.of(new StagedSet(manifest.get(), taken)), Boolean.parseBoolean(words.group(2)));
+                loadId, Optional.of(new StagedSet(manifest.get(), taken)), Boolean.parseBoolean(fields.group(2)));
     }
 
     private static List<Path> repacked(StagingDirectory directory, int count) {

@@ -110,12 +110,12 @@ final class StagingAttempt {
         return ended;
     }
 
-    private void end(Runnable tell) {
+    private void end(Runnable notification) {
         try {
             if (begun) {
                 node.onWorkEnded();
             }
-            tell.run();
+            notification.run();
         } finally {
             ended.complete(null);
         }

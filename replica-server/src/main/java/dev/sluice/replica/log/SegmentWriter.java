@@ -30,7 +30,7 @@ final class SegmentWriter {
     /** End of the successfully written data in the newest segment. A partial write may follow it. */
     private int end;
     /** An fsync failed. Its data may be only in memory, and a later fsync would not report that. */
-    private boolean unsure;
+    private boolean hasFailedSync;
 
     /** One file operation. Steps are performed in order. */
     sealed interface Step {}
@@ -76,7 +76,7 @@ final class SegmentWriter {
             delete(deleteBefore.sequence());
         } else if (step instanceof DiscardBefore giveUp && giveUp.sequence() > newest) {
             buffer.clear();
-            unsure = false;
+            hasFailedSync = false;
             close();
             sealed = newest;
             delete(giveUp.sequence());
@@ -89,9 +89,9 @@ final class SegmentWriter {
      */
     void recover() throws IOException {
         buffer.clear();
-        if (unsure && segment != null) {
+        if (hasFailedSync && segment != null) {
             rewriteSegment(segment);
-            unsure = false;
+            hasFailedSync = false;
         }
     }
 
@@ -107,9 +107,9 @@ final class SegmentWriter {
             end = Math.toIntExact(bufferOffset + bytes);
         }
         if (fsync) {
-            unsure = true;
+            hasFailedSync = true;
             segment.sync();
-            unsure = false;
+            hasFailedSync = false;
         }
     }
 
@@ -151,15 +151,15 @@ final class SegmentWriter {
         Path path = directory.resolve(name);
         files.delete(path);
         FileSystem.File made = files.create(path);
-        boolean whole = false;
+        boolean isComplete = false;
         try {
             made.write(content, 0);
             made.sync();
             files.syncDirectory(directory);
-            whole = true;
+            isComplete = true;
             return made;
         } finally {
-            if (!whole) {
+            if (!isComplete) {
                 made.close();
             }
         }

@@ -68,23 +68,23 @@ public final class SegmentedMutationLog implements MutationLog {
     /** A permanent failure, cleared only by a restart of the log. */
     private @Nullable LogException failure;
     /** The disk error of the last write attempt; null after a successful write. */
-    private @Nullable LogException trouble;
+    private @Nullable LogException writeFailure;
 
     private record Position(long sequence, int offset) {}
 
-    /** The steps of one call. {@code doom} is the error to fail it with if a restart of the log discarded it, otherwise null. */
+    /** The steps of one call. {@code discardError} is the error to fail it with if a restart of the log discarded it, otherwise null. */
     private record Call(
             List<Step> steps,
             int bytes,
             boolean fsync,
             Completion done,
-            @Nullable LogException doom) {
+            @Nullable LogException discardError) {
         Call(List<Step> steps, int bytes, boolean fsync, Completion done) {
             this(steps, bytes, fsync, done, null);
         }
 
         Call failingWith(LogException error) {
-            return new Call(List.of(), bytes, false, done, doom == null ? error : doom);
+            return new Call(List.of(), bytes, false, done, discardError == null ? error : discardError);
         }
     }
 
@@ -217,7 +217,7 @@ public final class SegmentedMutationLog implements MutationLog {
     @Override
     public void restartAfter(long decree) {
         synchronized (lock) {
-            LogException failed = failure == null ? trouble : failure;
+            LogException failed = failure == null ? writeFailure : failure;
             if (failed != null) {
                 abandonPendingWrites(failed);
             }
@@ -239,7 +239,7 @@ public final class SegmentedMutationLog implements MutationLog {
     private void abandonPendingWrites(LogException failed) {
         givenUp++;
         failure = null;
-        trouble = null;
+        writeFailure = null;
         unwritten.clear();
         List<Call> waiting = List.copyOf(calls);
         calls.clear();
@@ -249,14 +249,14 @@ public final class SegmentedMutationLog implements MutationLog {
     @Override
     public @Nullable LogException writeFailure() {
         synchronized (lock) {
-            return trouble;
+            return writeFailure;
         }
     }
 
     @Override
     public void retry() {
         synchronized (lock) {
-            if (trouble != null && !scheduled && !closed) {
+            if (writeFailure != null && !scheduled && !closed) {
                 scheduled = true;
                 schedule();
             }
@@ -325,12 +325,12 @@ public final class SegmentedMutationLog implements MutationLog {
         List<Call> waiting;
         LogException error;
         synchronized (lock) {
-            error = trouble;
+            error = writeFailure;
             waiting = List.copyOf(calls);
             calls.clear();
         }
         if (error != null) {
-            waiting.forEach(call -> complete(call.done(), call.doom() == null ? error : call.doom()));
+            waiting.forEach(call -> complete(call.done(), call.discardError() == null ? error : call.discardError()));
         }
     }
 
@@ -449,7 +449,7 @@ public final class SegmentedMutationLog implements MutationLog {
             }
         }
         for (Call call : group) {
-            complete(call.done(), call.doom() == null ? error : call.doom());
+            complete(call.done(), call.discardError() == null ? error : call.discardError());
         }
         return true;
     }
@@ -462,7 +462,7 @@ public final class SegmentedMutationLog implements MutationLog {
                 calls.addFirst(waits ? group.get(i) : group.get(i).failingWith(error));
             }
             if (waits) {
-                trouble = error;
+                writeFailure = error;
                 scheduled = false;
             }
             return waits;
@@ -487,7 +487,7 @@ public final class SegmentedMutationLog implements MutationLog {
                     }
                 }
             }
-            trouble = null;
+            writeFailure = null;
         }
     }
 

@@ -24,21 +24,21 @@ final class Departure {
 
     private final EventLoop loop;
     private final Supplier<CompletableFuture<List<ReplicaReport>>> reports;
-    private final Runnable farewell;
+    private final Runnable sendNotice;
     private final CompletableFuture<Void> left;
     private boolean hadPrimaries;
-    private boolean said;
+    private boolean isSent;
     private boolean streamEnded;
 
     /** Creates the departure; {@code left} is completed when the server may shut down. */
     Departure(
             EventLoop loop,
             Supplier<CompletableFuture<List<ReplicaReport>>> reports,
-            Runnable farewell,
+            Runnable sendNotice,
             CompletableFuture<Void> left) {
         this.loop = loop;
         this.reports = reports;
-        this.farewell = farewell;
+        this.sendNotice = sendNotice;
         this.left = left;
     }
 
@@ -52,7 +52,7 @@ final class Departure {
     /** Called when the stream ends: the leader has received the departure, or no longer can. */
     void onStreamEnded() {
         streamEnded = true;
-        if (!said || !hadPrimaries) {
+        if (!isSent || !hadPrimaries) {
             left.complete(null);
         }
     }
@@ -68,7 +68,7 @@ final class Departure {
                     hadPrimaries |= all.stream().anyMatch(replica -> replica.getRole() == ReplicaRole.PRIMARY);
                     if (all.stream().noneMatch(Departure::hasWritesInFlight)) {
                         sendDeparture();
-                    } else if (!said && !left.isDone()) {
+                    } else if (!isSent && !left.isDone()) {
                         loop.schedule(CHECK_INTERVAL_MS, this::awaitWrites);
                     }
                 }));
@@ -80,11 +80,11 @@ final class Departure {
     }
 
     private void sendDeparture() {
-        if (said || left.isDone()) {
+        if (isSent || left.isDone()) {
             return;
         }
-        said = true;
-        farewell.run();
+        isSent = true;
+        sendNotice.run();
         loop.schedule(LEADER_MS_MAX, () -> {
             left.complete(null);
             if (!streamEnded) {

@@ -107,10 +107,10 @@ public final class NodeStream implements AutoCloseable {
     private long leaseMs;
     private long beatIntervalMs;
     private long beatSequence;
-    private boolean welcome;
+    private boolean isRegistered;
     private boolean leaderSupportsDeparture;
     /** All replicas have processed the leader's initial directives on this stream. */
-    private boolean told;
+    private boolean hasInitialDirectives;
     /** This stream has extended the lease. */
     private boolean leased;
     /** The send time of the newest acknowledged heartbeat on this stream. */
@@ -217,7 +217,7 @@ public final class NodeStream implements AutoCloseable {
 
     /** The leader that this node is registered with; null while it searches for one. */
     public @Nullable HostPort leader() {
-        return welcome ? hint : null;
+        return isRegistered ? hint : null;
     }
 
     private void connect() {
@@ -226,16 +226,16 @@ public final class NodeStream implements AutoCloseable {
         }
         HostPort target = hint != null ? hint : metas.get(nextMeta++ % metas.size());
         hint = null;
-        int mine = ++generation;
-        welcome = false;
-        told = false;
+        int streamGeneration = ++generation;
+        isRegistered = false;
+        hasInitialDirectives = false;
         leased = false;
         answeredSentAtMs = NEVER;
         beatsSentAtMs.clear();
         listed.clear();
         var unused = node.onDisk()
                 .whenComplete((replicas, failure) -> loop.execute(() -> {
-                    if (closed || mine != generation) {
+                    if (closed || streamGeneration != generation) {
                         return;
                     }
                     if (failure != null) {
@@ -243,12 +243,13 @@ public final class NodeStream implements AutoCloseable {
                         retry("cannot list the replicas on disk");
                         return;
                     }
-                    open(target, mine, replicas);
+                    open(target, streamGeneration, replicas);
                 }));
     }
 
-    private void open(HostPort target, int mine, List<ReplicaOnDisk> replicas) {
-        RpcStream<NodeStreamUp> opened = rpc.openStream(target, InternalRpcs.NODE_STREAM, new Listener(target, mine));
+    private void open(HostPort target, int streamGeneration, List<ReplicaOnDisk> replicas) {
+        RpcStream<NodeStreamUp> opened =
+                rpc.openStream(target, InternalRpcs.NODE_STREAM, new Listener(target, streamGeneration));
         stream = opened;
         NodeHello hello = new NodeHello(
                         identity.format(), identity.clusterId(), Wire.address(self), identity.incarnation(), replicas)
@@ -257,7 +258,7 @@ public final class NodeStream implements AutoCloseable {
         opened.send(new NodeStreamUp().setHello(hello));
         long waitMs = welcomeMsMax;
         loop.schedule(waitMs, () -> {
-            if (mine == generation && !welcome) {
+            if (streamGeneration == generation && !isRegistered) {
                 silent = target;
                 welcomeMsMax = WELCOME.nextMs(waitMs);
                 retry(target + " did not answer the registration within " + waitMs + " ms");
@@ -280,7 +281,7 @@ public final class NodeStream implements AutoCloseable {
 
     private void retry(String why) {
         generation++;
-        welcome = false;
+        isRegistered = false;
         RpcStream<NodeStreamUp> old = stream;
         stream = null;
         if (old != null) {
@@ -360,7 +361,7 @@ public final class NodeStream implements AutoCloseable {
         term = answer.getTerm();
         leaseMs = answer.getLeaseMs();
         beatIntervalMs = Math.max(10, answer.getBeatIntervalMs());
-        welcome = true;
+        isRegistered = true;
         leaderSupportsDeparture = answer.isTakesFarewell();
         hint = from;
         silent = null;
@@ -372,9 +373,9 @@ public final class NodeStream implements AutoCloseable {
         collectAll();
     }
 
-    private void sendHeartbeat(int mine) {
+    private void sendHeartbeat(int streamGeneration) {
         RpcStream<NodeStreamUp> open = stream;
-        if (closed || mine != generation || open == null) {
+        if (closed || streamGeneration != generation || open == null) {
             return;
         }
         long nowMs = loop.nowMs();
@@ -388,7 +389,7 @@ public final class NodeStream implements AutoCloseable {
         }
         beatsSentAtMs.put(++beatSequence, nowMs);
         open.send(new NodeStreamUp().setBeat(new Beat(beatSequence).setWallMs(loop.wallMs())));
-        loop.schedule(beatIntervalMs, () -> sendHeartbeat(mine));
+        loop.schedule(beatIntervalMs, () -> sendHeartbeat(streamGeneration));
     }
 
     /** Times out early enough to find a new leader before the lease expires. */
@@ -433,7 +434,7 @@ public final class NodeStream implements AutoCloseable {
     }
 
     private void extendLease() {
-        if (told && answeredSentAtMs != NEVER) {
+        if (hasInitialDirectives && answeredSentAtMs != NEVER) {
             lease.extend(answeredSentAtMs, leaseMs);
             leased = true;
         }
@@ -452,18 +453,18 @@ public final class NodeStream implements AutoCloseable {
         if (directives.isComplete()) {
             node.onListed(Set.copyOf(listed));
             listed.clear();
-            if (!told) {
+            if (!hasInitialDirectives) {
                 extendLeaseAfterDirectives(generation);
             }
         }
     }
 
     /** Extends the lease only once every replica has processed its directives. Collecting the reports acts as the barrier. */
-    private void extendLeaseAfterDirectives(int mine) {
+    private void extendLeaseAfterDirectives(int streamGeneration) {
         var unused = node.reports()
                 .thenAccept(behind -> loop.execute(() -> {
-                    if (mine == generation) {
-                        told = true;
+                    if (streamGeneration == generation) {
+                        hasInitialDirectives = true;
                         extendLease();
                     }
                 }));
@@ -524,7 +525,7 @@ public final class NodeStream implements AutoCloseable {
 
     private void send() {
         RpcStream<NodeStreamUp> open = stream;
-        while (open != null && welcome && !closed && open.isWritable() && isAnythingDue()) {
+        while (open != null && isRegistered && !closed && open.isWritable() && isAnythingDue()) {
             disksDue = false;
             List<ReplicaReport> some = new ArrayList<>();
             var each = reports.values().iterator();
@@ -565,7 +566,7 @@ public final class NodeStream implements AutoCloseable {
         CompletableFuture<Void> left = new CompletableFuture<>();
         loop.execute(() -> {
             RpcStream<NodeStreamUp> open = stream;
-            if (closed || open == null || !welcome || !leaderSupportsDeparture || departure != null) {
+            if (closed || open == null || !isRegistered || !leaderSupportsDeparture || departure != null) {
                 left.complete(null);
                 return;
             }
@@ -590,17 +591,17 @@ public final class NodeStream implements AutoCloseable {
 
     private final class Listener implements RpcStream.Listener<NodeStreamDown> {
         private final HostPort from;
-        private final int mine;
+        private final int streamGeneration;
 
-        private Listener(HostPort from, int mine) {
+        private Listener(HostPort from, int streamGeneration) {
             this.from = from;
-            this.mine = mine;
+            this.streamGeneration = streamGeneration;
         }
 
         @Override
         public void onFrame(NodeStreamDown frame) {
             loop.execute(() -> {
-                if (mine == generation) {
+                if (streamGeneration == generation) {
                     NodeStream.this.onFrame(from, frame);
                 }
             });
@@ -609,7 +610,7 @@ public final class NodeStream implements AutoCloseable {
         @Override
         public void onWritable() {
             loop.execute(() -> {
-                if (mine == generation) {
+                if (streamGeneration == generation) {
                     send();
                 }
             });
@@ -618,8 +619,8 @@ public final class NodeStream implements AutoCloseable {
         @Override
         public void onClosed(String reason) {
             loop.execute(() -> {
-                if (mine == generation) {
-                    if (welcome) {
+                if (streamGeneration == generation) {
+                    if (isRegistered) {
                         LOG.info("Node stream to {} closed: {}", from, reason);
                     }
                     hint = null;

@@ -77,10 +77,10 @@ public sealed interface Effect {
     }
 
     /** Replies to a learn request: see {@link CatchUpMethod}. */
-    record SendCatchUp(long token, CatchUpRequest ask, CatchUpMethod lesson) implements Effect {
+    record SendCatchUp(long token, CatchUpRequest ask, CatchUpMethod method) implements Effect {
         @Override
         public void performOn(Handler handler) {
-            handler.teach(this);
+            handler.sendCatchUp(this);
         }
     }
 
@@ -88,7 +88,7 @@ public sealed interface Effect {
     record RequestCatchUp(CatchUpRequest ask, HostPort primary) implements Effect {
         @Override
         public void performOn(Handler handler) {
-            handler.askToLearn(this);
+            handler.requestCatchUp(this);
         }
     }
 
@@ -147,9 +147,9 @@ public sealed interface Effect {
 
         void answer(Answer effect);
 
-        void teach(SendCatchUp effect);
+        void sendCatchUp(SendCatchUp effect);
 
-        void askToLearn(RequestCatchUp effect);
+        void requestCatchUp(RequestCatchUp effect);
 
         void serve(Serve effect);
 

@@ -45,12 +45,13 @@ record Failed(RoleContext local, Configuration configuration, String message, bo
     @Override
     public Step onPrepare(long token, Prepare prepare, long nowMs) {
         return Step.stay(
-                this, new Effect.Answer(token, Inactive.refusal(prepare, configuration.ballot(), local.history())));
+                this,
+                new Effect.Answer(token, Inactive.refusal(prepare, configuration.ballot(), local.recentMutations())));
     }
 
     @Override
     public Step onLogWritten(long sequence, long nowMs) {
-        local.history().onWritten(sequence);
+        local.recentMutations().onWritten(sequence);
         return Step.stay(this);
     }
 

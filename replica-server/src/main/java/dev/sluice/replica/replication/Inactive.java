@@ -24,12 +24,13 @@ record Inactive(RoleContext local, Configuration configuration) implements Role 
 
     @Override
     public Step onPrepare(long token, Prepare prepare, long nowMs) {
-        return Step.stay(this, new Effect.Answer(token, refusal(prepare, configuration.ballot(), local.history())));
+        return Step.stay(
+                this, new Effect.Answer(token, refusal(prepare, configuration.ballot(), local.recentMutations())));
     }
 
     @Override
     public Step onLogWritten(long sequence, long nowMs) {
-        local.history().onWritten(sequence);
+        local.recentMutations().onWritten(sequence);
         return Step.stay(this);
     }
 
@@ -43,8 +44,9 @@ record Inactive(RoleContext local, Configuration configuration) implements Role 
         return Failed.because(local, configuration, message);
     }
 
-    static PrepareAnswer refusal(Prepare prepare, Ballot known, History history) {
+    static PrepareAnswer refusal(Prepare prepare, Ballot known, RecentMutations recentMutations) {
         Outcome outcome = prepare.ballot().isOlderThan(known) ? Outcome.OLD_BALLOT : Outcome.NOT_IN_ROLE;
-        return new PrepareAnswer(prepare.messageId(), outcome, known, history.committed(), history.committed());
+        return new PrepareAnswer(
+                prepare.messageId(), outcome, known, recentMutations.committed(), recentMutations.committed());
     }
 }

@@ -108,7 +108,7 @@ final class Learner implements Role {
                 && followsPrepares
                 && fromPrimary
                 && prepare.ballot().equals(known.next())) {
-            Configuration heard = new Configuration(
+            Configuration announced = new Configuration(
                     prepare.ballot(),
                     prepare.primary(),
                     List.of(local.self()),
@@ -117,16 +117,16 @@ final class Learner implements Role {
             List<Effect> effects = new ArrayList<>(following.accept(token, prepare, prepare.ballot()));
             effects.add(new Effect.Report());
             return new Step(
-                    new Secondary(local, heard, following),
+                    new Secondary(local, announced, following),
                     effects,
                     "received a prepare as a member at ballot " + prepare.ballot());
         }
-        boolean ours = prepare.toLearner()
+        boolean isForThisLearner = prepare.toLearner()
                 && fromPrimary
                 && prepare.learnId() == learnId
                 && !prepare.ballot().isOlderThan(known);
-        if (!ours) {
-            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.history())));
+        if (!isForThisLearner) {
+            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.recentMutations())));
         }
         lastContactMs = nowMs;
         if (!followsPrepares) {
@@ -144,7 +144,7 @@ final class Learner implements Role {
     @Override
     public Step onLearned(long answeredId, LearnAnswer answer, long nowMs) {
         if (answer instanceof LearnAnswer.Installed installed) {
-            local.history().restartAt(installed.decree());
+            local.recentMutations().restartAt(installed.decree());
             following.forgetMatched();
             needsCheckpoint = false;
             message = "installed a RocksDB checkpoint at decree " + installed.decree();
@@ -164,7 +164,7 @@ final class Learner implements Role {
         }
         LearnAnswer.Log log = (LearnAnswer.Log) answer;
         followsPrepares = log.firstPrepareDecree() > 0;
-        message = "following the primary from decree " + local.history().committed();
+        message = "following the primary from decree " + local.recentMutations().committed();
         List<Mutation> mutations = log.mutations();
         if (mutations.isEmpty()) {
             if (followsPrepares) {
@@ -200,7 +200,7 @@ final class Learner implements Role {
                 effects.add(effect);
             }
         }
-        if (askWhenWritten && local.history().isAllWritten()) {
+        if (askWhenWritten && local.recentMutations().isAllWritten()) {
             askWhenWritten = false;
             effects.add(requestLearn(nowMs));
         }
@@ -215,7 +215,7 @@ final class Learner implements Role {
         askWhenWritten = false;
         asking = false;
         message = failure;
-        learnId = local.history().nextLearnId();
+        learnId = local.recentMutations().nextLearnId();
         askAtMs = nowMs + RETRY_MS;
         List<Effect> effects = following.rejectPending(configuration.ballot());
         effects.add(new Effect.Report());
@@ -232,7 +232,7 @@ final class Learner implements Role {
     }
 
     private Effect requestLearn(long nowMs) {
-        learnId = local.history().nextLearnId();
+        learnId = local.recentMutations().nextLearnId();
         // The primary may have restarted under the same ballot, so uncommitted mutations may no longer match its
         // history.
         following.forgetMatched();
@@ -247,7 +247,7 @@ final class Learner implements Role {
                         Objects.requireNonNull(
                                 configuration.signatures().get(local.self()), "a learner must have a signature"),
                         learnId,
-                        local.history().committed(),
+                        local.recentMutations().committed(),
                         needsCheckpoint,
                         0),
                 primary);

@@ -129,24 +129,25 @@ final class Peer {
     /** Returns the prepares and log reads that are due. */
     List<Effect> send(Sender sender, long nowMs) {
         List<Effect> effects = new ArrayList<>();
-        History history = sender.history();
+        RecentMutations recentMutations = sender.recentMutations();
         while (!readingLog
                 && !isRelearning
                 && nowMs >= notBeforeMs
                 && inFlight.size() < sender.limits().preparesInFlightMax()) {
-            if (next > history.prepared()) {
-                if ((commitSent < history.committed() && sender.wantsCommitPoint())
-                        || isHeartbeatDue(history.committed(), nowMs)) {
+            if (next > recentMutations.prepared()) {
+                if ((commitSent < recentMutations.committed() && sender.wantsCommitPoint())
+                        || isHeartbeatDue(recentMutations.committed(), nowMs)) {
                     effects.add(message(sender, List.of(), nowMs));
                 }
                 break;
             }
-            if (next < history.firstInMemory()) {
+            if (next < recentMutations.firstInMemory()) {
                 readingLog = true;
                 effects.add(new Effect.ReadLog(node, next));
                 break;
             }
-            effects.add(message(sender, history.slice(next, sender.limits().prepareBytesMax()), nowMs));
+            effects.add(
+                    message(sender, recentMutations.slice(next, sender.limits().prepareBytesMax()), nowMs));
         }
         return effects;
     }
@@ -201,8 +202,8 @@ final class Peer {
 
     /** Marks the peer unreachable after the prepare timeout. Returns true if it just became unreachable. */
     boolean checkReachable(Sender sender, long nowMs) {
-        boolean owes = acked < sender.history().prepared() || !inFlight.isEmpty();
-        if (!owes) {
+        boolean hasUnacknowledged = acked < sender.recentMutations().prepared() || !inFlight.isEmpty();
+        if (!hasUnacknowledged) {
             waitingSinceMs = -1;
             return false;
         }
@@ -242,20 +243,20 @@ final class Peer {
     }
 
     private Effect message(Sender sender, List<Mutation> mutations, long nowMs) {
-        History history = sender.history();
+        RecentMutations recentMutations = sender.recentMutations();
         Prepare prepare = new Prepare(
                 sender.nextMessageId(),
                 sender.configuration().ballot(),
                 sender.self(),
                 mutations,
-                history.committed(),
+                recentMutations.committed(),
                 !isMember(),
                 learnId,
                 sender.firstOfBallot());
         if (!mutations.isEmpty()) {
             next = mutations.get(mutations.size() - 1).decree() + 1;
         }
-        commitSent = history.committed();
+        commitSent = recentMutations.committed();
         lastSentMs = nowMs;
         if (waitingSinceMs < 0) {
             waitingSinceMs = nowMs;
@@ -268,7 +269,7 @@ final class Peer {
     interface Sender {
         HostPort self();
 
-        History history();
+        RecentMutations recentMutations();
 
         Limits limits();
 

@@ -54,13 +54,13 @@ final class Peers {
 
     /** Returns the highest decree that is written locally and acknowledged by every peer that counts for commits. */
     long acknowledgedByAll(long written) {
-        long everybody = written;
+        long ackedByAll = written;
         for (Peer peer : byNode.values()) {
             if (peer.isCounted()) {
-                everybody = Math.min(everybody, peer.acked());
+                ackedByAll = Math.min(ackedByAll, peer.acked());
             }
         }
-        return everybody;
+        return ackedByAll;
     }
 
     boolean isAnyNearlyFull() {

@@ -23,7 +23,7 @@ final class PrepareReceiver {
 
     PrepareReceiver(RoleContext local) {
         this.local = local;
-        this.matched = local.history().committed();
+        this.matched = local.recentMutations().committed();
         this.commitTarget = matched;
     }
 
@@ -33,13 +33,13 @@ final class PrepareReceiver {
 
     /** Called when the primary has or may have changed: only committed mutations are still known to match. */
     void forgetMatched() {
-        matched = local.history().committed();
+        matched = local.recentMutations().committed();
         commitTarget = matched;
     }
 
     /** Accepts the mutations and the commit point. The reply is deferred until everything is written to the log. */
     List<Effect> accept(long token, Prepare prepare, Ballot ballot) {
-        History history = local.history();
+        RecentMutations recentMutations = local.recentMutations();
         List<Effect> effects = new ArrayList<>();
         List<Mutation> mutations = prepare.mutations();
         boolean gap = mutations.isEmpty()
@@ -51,11 +51,11 @@ final class PrepareReceiver {
         }
         for (int i = 0; i < mutations.size(); i++) {
             Mutation mutation = mutations.get(i);
-            if (mutation.decree() <= history.committed()) {
+            if (mutation.decree() <= recentMutations.committed()) {
                 continue;
             }
-            if (!history.holds(mutation)) {
-                effects.add(history.append(mutations.subList(i, mutations.size())));
+            if (!recentMutations.holds(mutation)) {
+                effects.add(recentMutations.append(mutations.subList(i, mutations.size())));
                 break;
             }
         }
@@ -65,16 +65,16 @@ final class PrepareReceiver {
         commitTarget = Math.max(commitTarget, Math.min(prepare.lastCommitted(), matched));
         effects.addAll(commit());
         PrepareAnswer answer = answer(prepare.messageId(), Outcome.OK, ballot);
-        if (history.isAllWritten()) {
+        if (recentMutations.isAllWritten()) {
             effects.add(new Effect.Answer(token, answer));
         } else {
-            waiting.addLast(new Waiting(history.lastAppend(), token, answer));
+            waiting.addLast(new Waiting(recentMutations.lastAppend(), token, answer));
         }
         return effects;
     }
 
     List<Effect> onLogWritten(long sequence) {
-        local.history().onWritten(sequence);
+        local.recentMutations().onWritten(sequence);
         List<Effect> effects = new ArrayList<>(commit());
         while (!waiting.isEmpty() && waiting.peekFirst().sequence() <= sequence) {
             Waiting done = waiting.removeFirst();
@@ -86,7 +86,7 @@ final class PrepareReceiver {
                             answer.outcome(),
                             answer.ballot(),
                             answer.lastPrepared(),
-                            local.history().committed())));
+                            local.recentMutations().committed())));
         }
         return effects;
     }
@@ -103,14 +103,14 @@ final class PrepareReceiver {
 
     PrepareAnswer answer(long messageId, Outcome outcome, Ballot ballot) {
         return new PrepareAnswer(
-                messageId, outcome, ballot, matched, local.history().committed());
+                messageId, outcome, ballot, matched, local.recentMutations().committed());
     }
 
     private List<Effect> commit() {
-        History history = local.history();
+        RecentMutations recentMutations = local.recentMutations();
         List<Effect> effects = new ArrayList<>();
-        for (Mutation mutation :
-                history.commitTo(Math.max(history.committed(), Math.min(commitTarget, history.written())))) {
+        for (Mutation mutation : recentMutations.commitTo(
+                Math.max(recentMutations.committed(), Math.min(commitTarget, recentMutations.written())))) {
             effects.add(new Effect.Commit(mutation, List.of()));
         }
         return effects;

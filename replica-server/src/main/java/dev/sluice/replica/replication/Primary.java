@@ -45,14 +45,14 @@ final class Primary implements Role, Peer.Sender {
     }
 
     static Step takeOver(RoleContext local, Configuration wanted, long nowMs) {
-        History history = local.history();
-        long uncommitted = history.prepared() - history.committed();
-        Primary primary = new Primary(local, wanted, history.prepared() + 1);
+        RecentMutations recentMutations = local.recentMutations();
+        long uncommitted = recentMutations.prepared() - recentMutations.committed();
+        Primary primary = new Primary(local, wanted, recentMutations.prepared() + 1);
         List<Effect> effects = new ArrayList<>();
         effects.add(new Effect.Report());
-        effects.add(history.append(
-                List.of(new Mutation(history.prepared() + 1, wanted.ballot(), 0, new Change.Nothing()))));
-        primary.peers.configure(wanted, history.committed());
+        effects.add(recentMutations.append(
+                List.of(new Mutation(recentMutations.prepared() + 1, wanted.ballot(), 0, new Change.Nothing()))));
+        primary.peers.configure(wanted, recentMutations.committed());
         effects.addAll(primary.advance(nowMs));
         return new Step(
                 primary, effects, "ballot " + wanted.ballot() + ", inherited " + uncommitted + " prepared mutations");
@@ -101,7 +101,7 @@ final class Primary implements Role, Peer.Sender {
             // There may have been another primary in between, so the recorded progress of the peers is invalid.
             return takeOver(local, wanted, nowMs).after(proposals.refuseAll());
         }
-        boolean told = !wanted.ballot().equals(configuration.ballot());
+        boolean isNewBallot = !wanted.ballot().equals(configuration.ballot());
         List<Effect> effects = new ArrayList<>();
         String handOver = "";
         if (wanted.handOver()) {
@@ -116,13 +116,13 @@ final class Primary implements Role, Peer.Sender {
             }
         }
         configuration = wanted;
-        peers.configure(wanted, local.history().committed());
+        peers.configure(wanted, local.recentMutations().committed());
         effects.add(new Effect.Report());
         effects.addAll(advance(nowMs));
         return new Step(
                 this,
                 effects,
-                told
+                isNewBallot
                         ? "ballot " + wanted.ballot() + ", secondaries " + wanted.secondaries() + ", learners "
                                 + wanted.learners()
                         : handOver);
@@ -166,13 +166,13 @@ final class Primary implements Role, Peer.Sender {
     public Step onPrepare(long token, Prepare prepare, long nowMs) {
         Ballot known = configuration.ballot();
         if (!known.isOlderThan(prepare.ballot()) || prepare.toLearner()) {
-            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.history())));
+            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.recentMutations())));
         }
         // Only the leader issues ballots, so a prepare with a newer ballot means that this primary was demoted to
         // secondary.
-        Configuration heard = new Configuration(
+        Configuration announced = new Configuration(
                 prepare.ballot(), prepare.primary(), List.of(local.self()), List.of(), configuration.minReplicaCount());
-        Secondary secondary = new Secondary(local, heard, new PrepareReceiver(local));
+        Secondary secondary = new Secondary(local, announced, new PrepareReceiver(local));
         List<Effect> effects = proposals.refuseAll();
         effects.add(new Effect.Report());
         return new Step(
@@ -199,11 +199,11 @@ final class Primary implements Role, Peer.Sender {
             effects.add(new Effect.Report());
         }
         effects.addAll(advance(nowMs));
-        String room = wasNearlyFull == peer.isNearlyFull()
+        String diskChange = wasNearlyFull == peer.isNearlyFull()
                 ? ""
                 : "the disk of " + from
                         + (wasNearlyFull ? " has free space again" : " is nearly full: writes are refused");
-        Step step = new Step(this, effects, room);
+        Step step = new Step(this, effects, diskChange);
         return damage.isEmpty() || !hasSuccessor()
                 ? step
                 : step.then(stepDownAsDamaged("stepping down, because another replica now has the data: " + damage));
@@ -225,13 +225,13 @@ final class Primary implements Role, Peer.Sender {
 
     @Override
     public Step onLogWritten(long sequence, long nowMs) {
-        local.history().onWritten(sequence);
+        local.recentMutations().onWritten(sequence);
         return new Step(this, advance(nowMs), "");
     }
 
     @Override
     public Step onLearnRequest(long token, CatchUpRequest ask, long nowMs) {
-        long committed = local.history().committed();
+        long committed = local.recentMutations().committed();
         boolean refused = !serving
                 || !ask.ballot().equals(configuration.ballot())
                 || !configuration.isLearner(ask.learner(), ask.signature());
@@ -248,8 +248,8 @@ final class Primary implements Role, Peer.Sender {
         List<Effect> effects = new ArrayList<>();
         if (ask.needsCheckpoint() || ask.lastCommitted() > committed) {
             effects.add(new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.CHECKPOINT));
-        } else if (ask.lastCommitted() + 1 >= local.history().firstInMemory()
-                && !local.history().publishesOtherLoadAfter(ask.lastCommitted(), ask.stagedLoadId())) {
+        } else if (ask.lastCommitted() + 1 >= local.recentMutations().firstInMemory()
+                && !local.recentMutations().publishesOtherLoadAfter(ask.lastCommitted(), ask.stagedLoadId())) {
             peers.put(ask.learner(), Peer.learner(ask, ask.lastCommitted() + 1, earlier));
             effects.add(new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.PREPARES));
             if (earlier != null && earlier.isCounted()) {
@@ -300,7 +300,7 @@ final class Primary implements Role, Peer.Sender {
     }
 
     private boolean hasSuccessor() {
-        return peers.hasHealthyMemberWith(local.history().committed());
+        return peers.hasHealthyMemberWith(local.recentMutations().committed());
     }
 
     @Override
@@ -320,21 +320,21 @@ final class Primary implements Role, Peer.Sender {
         List<Effect> effects = new ArrayList<>();
         commit(effects, nowMs);
         effects.addAll(proposals.propose(configuration.ballot()));
-        History history = local.history();
+        RecentMutations recentMutations = local.recentMutations();
         if (commitPointAtMs >= 0 && nowMs >= commitPointAtMs) {
             commitPointWanted = true;
         }
         boolean allKnow = true;
         for (Peer peer : peers.all()) {
             effects.addAll(peer.send(this, nowMs));
-            allKnow &= peer.knowsCommitted(history.committed());
+            allKnow &= peer.knowsCommitted(recentMutations.committed());
             effects.addAll(peer.wakeForRetry(nowMs));
         }
         if (!handedOver
                 && configuration.handOver()
                 && serving
                 && proposals.isEmpty()
-                && history.prepared() == history.committed()) {
+                && recentMutations.prepared() == recentMutations.committed()) {
             handedOver = true;
             effects.add(new Effect.Report());
         }
@@ -346,9 +346,9 @@ final class Primary implements Role, Peer.Sender {
     }
 
     private void commit(List<Effect> effects, long nowMs) {
-        History history = local.history();
-        long everybodyHas = peers.acknowledgedByAll(history.written());
-        for (Mutation mutation : history.commitTo(Math.max(history.committed(), everybodyHas))) {
+        RecentMutations recentMutations = local.recentMutations();
+        long everybodyHas = peers.acknowledgedByAll(recentMutations.written());
+        for (Mutation mutation : recentMutations.commitTo(Math.max(recentMutations.committed(), everybodyHas))) {
             effects.add(new Effect.Commit(mutation, proposals.onCommitted(mutation.decree())));
             commitPointWanted |= mutation.change() instanceof Mark || mutation.decree() == firstOfBallot;
             if (commitPointAtMs < 0) {
@@ -358,13 +358,13 @@ final class Primary implements Role, Peer.Sender {
                 }
             }
         }
-        if (!serving && history.committed() >= firstOfBallot) {
+        if (!serving && recentMutations.committed() >= firstOfBallot) {
             serving = true;
             effects.add(new Effect.Serve());
             effects.add(new Effect.Report());
         }
         for (Peer peer : peers.all()) {
-            if (peer.countIfCaughtUp(history.committed())) {
+            if (peer.countIfCaughtUp(recentMutations.committed())) {
                 effects.add(new Effect.Report());
             }
         }
@@ -389,8 +389,8 @@ final class Primary implements Role, Peer.Sender {
     }
 
     @Override
-    public History history() {
-        return local.history();
+    public RecentMutations recentMutations() {
+        return local.recentMutations();
     }
 
     @Override
@@ -405,7 +405,7 @@ final class Primary implements Role, Peer.Sender {
 
     @Override
     public long nextMessageId() {
-        return local.history().nextMessageId();
+        return local.recentMutations().nextMessageId();
     }
 
     @Override

@@ -83,17 +83,18 @@ final class Proposals {
     /** Proposes up to the limit of outstanding mutations, and requests evaluation where needed. */
     List<Effect> propose(Ballot ballot) {
         List<Effect> effects = new ArrayList<>();
-        History history = local.history();
+        RecentMutations recentMutations = local.recentMutations();
         while (!waiting.isEmpty()
                 && evaluating.isEmpty()
-                && history.prepared() - history.committed() < local.limits().roundsOutstandingMax()) {
+                && recentMutations.prepared() - recentMutations.committed()
+                        < local.limits().roundsOutstandingMax()) {
             Waiting first = waiting.getFirst();
             if (first.mark() != null) {
                 waiting.removeFirst();
                 effects.add(propose(first.mark(), List.of(first.token()), ballot));
             } else if (first.isEvaluated()) {
                 effects.add(propose(takeRound(false), ballot));
-            } else if (history.prepared() == history.committed()) {
+            } else if (recentMutations.prepared() == recentMutations.committed()) {
                 evaluating = takeRound(true);
                 effects.add(new Effect.Evaluate(evaluating));
             } else {
@@ -135,9 +136,9 @@ final class Proposals {
     }
 
     private Effect propose(Change change, List<Long> writers, Ballot ballot) {
-        long decree = local.history().prepared() + 1;
+        long decree = local.recentMutations().prepared() + 1;
         proposed.put(decree, writers);
-        return local.history().append(List.of(new Mutation(decree, ballot, lastTimestampUs, change)));
+        return local.recentMutations().append(List.of(new Mutation(decree, ballot, lastTimestampUs, change)));
     }
 
     /** Fails all requests when the primary steps down. */

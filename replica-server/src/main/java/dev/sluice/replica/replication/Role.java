@@ -93,7 +93,7 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     }
 
     /** Returns the initial role of a replica opened from disk: inactive until the leader sends a directive. */
-    static Role initial(HostPort self, History history, Limits limits) {
-        return new Inactive(new RoleContext(self, history, limits), Configuration.NONE);
+    static Role initial(HostPort self, RecentMutations recentMutations, Limits limits) {
+        return new Inactive(new RoleContext(self, recentMutations, limits), Configuration.NONE);
     }
 }

@@ -28,12 +28,12 @@ record Secondary(RoleContext local, Configuration configuration, PrepareReceiver
         boolean staysSecondary = wanted.secondaries().contains(self) && !self.equals(wanted.primary());
         if (staysSecondary) {
             List<Effect> ended = moveTo(wanted.ballot(), wanted.primary());
-            boolean told = !wanted.ballot().equals(configuration.ballot());
+            boolean isNewBallot = !wanted.ballot().equals(configuration.ballot());
             ended.add(new Effect.Report());
             return new Step(
                     new Secondary(local, wanted, following),
                     ended,
-                    told ? "ballot " + wanted.ballot() + ", primary " + wanted.primary() : "");
+                    isNewBallot ? "ballot " + wanted.ballot() + ", primary " + wanted.primary() : "");
         }
         return RoleSelector.of(local, wanted, false, nowMs).after(following.rejectPending(wanted.ballot()));
     }
@@ -44,19 +44,19 @@ record Secondary(RoleContext local, Configuration configuration, PrepareReceiver
         boolean otherPrimary =
                 prepare.ballot().equals(known) && !prepare.primary().equals(configuration.primary());
         if (prepare.ballot().isOlderThan(known) || prepare.toLearner() || otherPrimary) {
-            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.history())));
+            return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.recentMutations())));
         }
         if (prepare.ballot().equals(known)) {
             return new Step(this, following.accept(token, prepare, known), "");
         }
         // The primary received the new configuration first. Its prepare implies that this replica is a member.
         List<Effect> effects = moveTo(prepare.ballot(), prepare.primary());
-        Configuration heard = new Configuration(
+        Configuration announced = new Configuration(
                 prepare.ballot(), prepare.primary(), List.of(local.self()), List.of(), configuration.minReplicaCount());
         effects.addAll(following.accept(token, prepare, prepare.ballot()));
         effects.add(new Effect.Report());
         return new Step(
-                new Secondary(local, heard, following),
+                new Secondary(local, announced, following),
                 effects,
                 "received a prepare with ballot " + prepare.ballot() + " from " + prepare.primary());
     }

@@ -130,11 +130,11 @@ public final class GroupMessages {
 
     /** A learner without a signature has 0. */
     private static Map<HostPort, Long> signatures(PartitionDirective directive) {
-        List<Long> said = directive.getSignatures() == null ? List.of() : directive.getSignatures();
+        List<Long> listed = directive.getSignatures() == null ? List.of() : directive.getSignatures();
         Map<HostPort, Long> signatures = new LinkedHashMap<>();
         for (HostPort learner : Wire.hostPorts(directive.getLearners())) {
             int place = signatures.size();
-            signatures.put(learner, place < said.size() ? said.get(place) : 0L);
+            signatures.put(learner, place < listed.size() ? listed.get(place) : 0L);
         }
         return signatures;
     }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 public final class Replies {
     private Replies() {}
 
-    /** Runs {@code heard} on the loop with either the reply or the failure. */
+    /** Runs {@code handler} on the loop with either the reply or the failure. */
     public static <R> void handleOnLoop(
-            CompletableFuture<R> reply, EventLoop loop, BiConsumer<@Nullable R, @Nullable Throwable> heard) {
-        var unused = reply.whenComplete((answer, lost) -> loop.execute(() -> heard.accept(answer, lost)));
+            CompletableFuture<R> reply, EventLoop loop, BiConsumer<@Nullable R, @Nullable Throwable> handler) {
+        var unused = reply.whenComplete((answer, lost) -> loop.execute(() -> handler.accept(answer, lost)));
     }
 
     /** Wraps a task so that an exception fails {@code responder} with {@code ERR_UNKNOWN} before it is rethrown. */

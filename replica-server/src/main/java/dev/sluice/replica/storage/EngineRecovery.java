@@ -43,7 +43,7 @@ public final class EngineRecovery {
 
     private long resumedAtMs = Long.MIN_VALUE / 2;
     /** When the disk recovered; negative if it has not. */
-    private long mendedAtMs = -1;
+    private long diskRecoveredAtMs = -1;
 
     /** Creates the component; {@code onReadable} is called when the engine becomes unreadable, and when it is readable again. */
     public EngineRecovery(
@@ -77,7 +77,7 @@ public final class EngineRecovery {
             return false;
         }
         failing = true;
-        mendedAtMs = -1;
+        diskRecoveredAtMs = -1;
         tried = false;
         relapsed = loop.nowMs() - resumedAtMs < RECOVERS_MS_MAX;
         return true;
@@ -98,10 +98,10 @@ public final class EngineRecovery {
         }
         Path path = directory.path();
         if (services.disks().hasFailed(path)) {
-            mendedAtMs = -1;
-        } else if (mendedAtMs < 0) {
-            mendedAtMs = loop.nowMs();
-        } else if ((relapsed || loop.nowMs() - mendedAtMs >= RECOVERS_MS_MAX)
+            diskRecoveredAtMs = -1;
+        } else if (diskRecoveredAtMs < 0) {
+            diskRecoveredAtMs = loop.nowMs();
+        } else if ((relapsed || loop.nowMs() - diskRecoveredAtMs >= RECOVERS_MS_MAX)
                 && !applier.isPublishing()
                 && !flusher.isBusy()) {
             // Do not reopen on a full disk: that might fail, and the open engine is still readable.
@@ -110,7 +110,7 @@ public final class EngineRecovery {
                 // The lack of space explains the failures so far, so the engine gets another chance afterwards.
                 tried = false;
                 relapsed = false;
-                mendedAtMs = loop.nowMs();
+                diskRecoveredAtMs = loop.nowMs();
                 flusher.flush(slot.engine());
             } else if (!tried && !relapsed) {
                 tried = true;

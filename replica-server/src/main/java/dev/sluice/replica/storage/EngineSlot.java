@@ -3,7 +3,6 @@ package dev.sluice.replica.storage;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
-import dev.sluice.replica.epoch.EpochSnapshots;
 import java.util.function.BiConsumer;
 
 /** Holds a replica's engine, which a checkpoint may replace, and its epoch snapshots. Modified only on the replica's event loop. */

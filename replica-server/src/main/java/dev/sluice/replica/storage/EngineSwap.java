@@ -68,8 +68,8 @@ public final class EngineSwap {
             Preparation before, Function<Engine, T> complete, BiConsumer<Engine, T> then, Consumer<String> failed) {
         Engine old = slot.engine();
         slot.vacate();
-        CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
-        ended = mine;
+        CompletableFuture<@Nullable Void> completion = new CompletableFuture<>();
+        ended = completion;
         services.maintenance(directory.path()).execute(() -> {
             Runnable result;
             try {
@@ -93,12 +93,12 @@ public final class EngineSwap {
                 Thread.currentThread().interrupt();
                 result = failure(failed, "replacing the engine was interrupted");
             }
-            Runnable tell = result;
+            Runnable outcome = result;
             loop.execute(() -> {
                 try {
-                    tell.run();
+                    outcome.run();
                 } finally {
-                    mine.complete(null);
+                    completion.complete(null);
                 }
             });
         });

@@ -76,7 +76,7 @@ public final class Flusher {
     public Flusher(
             ReplicaSettings settings,
             Executor maintenance,
-            DiskHeadroom room,
+            DiskHeadroom headroom,
             Gpid gpid,
             EventLoop loop,
             MutationLog log,
@@ -86,7 +86,7 @@ public final class Flusher {
         this.neededFrom = neededFrom;
         this.settings = settings;
         this.maintenance = maintenance;
-        this.headroom = room;
+        this.headroom = headroom;
         this.gpid = gpid;
         this.loop = loop;
         this.log = log;
@@ -183,8 +183,8 @@ public final class Flusher {
     /** Starts a flush even if none is due. Must not be called while another flush runs. */
     void flush(Engine engine) {
         notBeforeMs = loop.nowMs() + RETRY_MS;
-        CompletableFuture<Void> mine = new CompletableFuture<>();
-        running = mine;
+        CompletableFuture<Void> completion = new CompletableFuture<>();
+        running = completion;
         flushedAtMs = loop.nowMs();
         flushedBytes = appendedBytes;
         long flushing = flushedBytes;
@@ -201,7 +201,7 @@ public final class Flusher {
             long flushed = reached;
             // Post the result first, so that it is handled before any loop task of those who wait for this future.
             loop.execute(() -> onFlushed(flushed, flushing));
-            mine.complete(null);
+            completion.complete(null);
         });
     }
 

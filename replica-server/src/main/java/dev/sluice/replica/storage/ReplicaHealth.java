@@ -30,7 +30,7 @@ public final class ReplicaHealth {
     private volatile boolean diskRejectsBackgroundWork;
     private volatile boolean isDiskFailing;
     /** The last log error that was handled. Each failed retry produces a new instance. */
-    private @Nullable LogException logTrouble;
+    private @Nullable LogException lastLogFailure;
 
     public ReplicaHealth(
             StorageServices services,
@@ -38,14 +38,14 @@ public final class ReplicaHealth {
             EventLoop loop,
             Path path,
             MutationLog log,
-            DiskHeadroom room,
+            DiskHeadroom headroom,
             RoleHost replica) {
         this.services = services;
         this.gpid = gpid;
         this.loop = loop;
         this.path = path;
         this.log = log;
-        this.headroom = room;
+        this.headroom = headroom;
         this.replica = replica;
     }
 
@@ -75,11 +75,11 @@ public final class ReplicaHealth {
     }
 
     public void onTick() {
-        LogException trouble = log.writeFailure();
-        if (trouble != null && trouble != logTrouble) {
-            onDiskFailed("the mutation log cannot be written: " + trouble.getMessage());
+        LogException logFailure = log.writeFailure();
+        if (logFailure != null && logFailure != lastLogFailure) {
+            onDiskFailed("the mutation log cannot be written: " + logFailure.getMessage());
         }
-        logTrouble = trouble;
+        lastLogFailure = logFailure;
         log.retry();
         String failure = services.disks().failure(path);
         isDiskFailing = failure != null;

@@ -2,7 +2,7 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.Ballot;
 import dev.sluice.replica.mutation.Mutation;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.wire.internal.AppDescription;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -61,25 +61,25 @@ public final class ReplicaMetadataWriter {
         });
     }
 
-    public void onTick(long nowMs, EngineSlot slot, History history) {
+    public void onTick(long nowMs, EngineSlot slot, RecentMutations recentMutations) {
         if (nowMs - hintAtMs >= HINT_MS) {
             hintAtMs = nowMs;
-            saveHint(slot, history);
+            saveHint(slot, recentMutations);
         }
     }
 
-    public void saveHint(EngineSlot slot, History history) {
+    public void saveHint(EngineSlot slot, RecentMutations recentMutations) {
         long applied = slot.isVacant() ? -1 : slot.appliedDecree();
-        @Nullable Mutation last = history.find(applied);
+        @Nullable Mutation last = recentMutations.find(applied);
         if (applied > hintDecree && last != null) {
             hintDecree = applied;
             if (waitingHint.getAndSet(CommitHint.of(last)) == null) {
-                CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
-                written = mine;
+                CompletableFuture<@Nullable Void> completion = new CompletableFuture<>();
+                written = completion;
                 // Write off the loop, which is shared with replicas on other disks.
                 maintenance.execute(() -> {
                     writeHint();
-                    mine.complete(null);
+                    completion.complete(null);
                 });
             }
         }

@@ -8,7 +8,7 @@ import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.replication.History;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.EngineSlot;
@@ -30,7 +30,7 @@ public final class ReplicaMaintenance {
     private final EventLoop loop;
     private final EngineSlot slot;
     private final Applier applier;
-    private final History history;
+    private final RecentMutations recentMutations;
     private final ReplicaHealth health;
     private final BooleanSupplier holdsGenerations;
     private final ExpiredRowCleaner expiredRows;
@@ -45,7 +45,7 @@ public final class ReplicaMaintenance {
      * Creates the background tasks.
      *
      * @param holdsGenerations true while no generation may be dropped
-     * @param onNews called when there is something new to report
+     * @param onReportChanged called when there is something new to report
      */
     public ReplicaMaintenance(
             MaintenanceServices services,
@@ -56,16 +56,16 @@ public final class ReplicaMaintenance {
             EngineSlot slot,
             MutationLog log,
             Applier applier,
-            History history,
+            RecentMutations recentMutations,
             ReplicaHealth health,
             BooleanSupplier holdsGenerations,
-            Runnable onNews) {
+            Runnable onReportChanged) {
         this.loop = loop;
         this.damageCheckAtMs = loop.nowMs();
         this.scrub = new Scrub(services, gpid, loop, directory, slot, log, health);
         this.slot = slot;
         this.applier = applier;
-        this.history = history;
+        this.recentMutations = recentMutations;
         this.health = health;
         this.holdsGenerations = holdsGenerations;
         MaintenanceProgress progress = new MaintenanceProgress(services.files(), directory.maintenanceProgress());
@@ -86,9 +86,9 @@ public final class ReplicaMaintenance {
                 .reserve(directory.engine(), bytes, 0)
                 .release();
         this.compaction = new ManualCompaction(
-                gpid, loop, services.compactions(), space, services.settings().compaction(), onNews);
+                gpid, loop, services.compactions(), space, services.settings().compaction(), onReportChanged);
         this.save = new PartitionCheckpoint(
-                gpid, loop, directory.save(), services.saves(), clock, applier::rowChanges, onNews);
+                gpid, loop, directory.save(), services.saves(), clock, applier::rowChanges, onReportChanged);
         this.automaticCompaction = new AutomaticCompaction(gpid, loop, maintenance, services.compactions(), space);
     }
 
@@ -106,7 +106,7 @@ public final class ReplicaMaintenance {
 
     /** Handles the leader's order for an app checkpoint; null if there is none. */
     public void onCheckpointOrder(RoleName role, @Nullable CheckpointOrder wanted) {
-        save.onOrder(isMember(role) ? wanted : null, history.prepared());
+        save.onOrder(isMember(role) ? wanted : null, recentMutations.prepared());
     }
 
     public void onTick(RoleName role, @Nullable AppDescription app) {
@@ -126,7 +126,9 @@ public final class ReplicaMaintenance {
             save.onOrder(null, 0);
         }
         save.onTick(
-                slot.isVacant() ? null : slot.watched(), isPublishing ? -1 : slot.appliedDecree(), history.prepared());
+                slot.isVacant() ? null : slot.watched(),
+                isPublishing ? -1 : slot.appliedDecree(),
+                recentMutations.prepared());
         expiredRows.onTick(role, app != null && ReplicaDirectory.allowsBehind(app));
         checkBackgroundWork();
         scrub.onTick(isMember(role));

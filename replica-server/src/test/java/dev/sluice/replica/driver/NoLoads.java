@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Load hooks for a replica without loads. */
-public class NoLoads implements LoadHooks {
+/** The load code of a replica that is never loaded. */
+public class NoLoads implements ReplicaLoads {
     @Override
     public boolean isStaged(Publish publish) {
         return false;

@@ -9,8 +9,8 @@ import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change;
 import dev.sluice.replica.mutation.Mutation;
-import dev.sluice.replica.replication.History;
 import dev.sluice.replica.replication.Limits;
+import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.Step;
@@ -29,10 +29,12 @@ final class PartitionEpochsTest {
             new InMemoryEngineFactory(new CrashableFileSystem(), path -> List.of()).open(Path.of("/engine")),
             time,
             (engine, damage) -> {});
-    private final History history = new History(Limits.DEFAULT, 0, List.of(mutation(1), mutation(2), mutation(3)), 0);
-    private final RoleHost replica = new Inactive(Role.initial(new HostPort("10.0.0.1", 1), history, Limits.DEFAULT));
+    private final RecentMutations recentMutations =
+            new RecentMutations(Limits.DEFAULT, 0, List.of(mutation(1), mutation(2), mutation(3)), 0);
+    private final RoleHost replica =
+            new Inactive(Role.initial(new HostPort("10.0.0.1", 1), recentMutations, Limits.DEFAULT));
     private final PartitionEpochs epochs = new PartitionEpochs(
-            slot, history, new ClientWrites(time, replica, time::wallMs), replica, epoch -> null, epoch -> {});
+            slot, recentMutations, new ClientWrites(time, replica, time::wallMs), replica, epoch -> null, epoch -> {});
 
     private static Mutation mutation(long decree) {
         return new Mutation(decree, new Ballot(1), 0, new Change.Nothing());

@@ -20,10 +20,10 @@ import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
-import dev.sluice.replica.driver.LoadHooksFactory;
 import dev.sluice.replica.driver.NoLoads;
 import dev.sluice.replica.driver.NoNetwork;
 import dev.sluice.replica.driver.OneNode;
+import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -232,7 +232,7 @@ public final class ReplicasTest {
 
     /** The services of a node without a network. */
     static ReplicaServices services(
-            FileSystem files, EngineFactory engines, Clock clock, Executor maintenance, LoadHooksFactory loads) {
+            FileSystem files, EngineFactory engines, Clock clock, Executor maintenance, ReplicaLoads.Factory loads) {
         return new ReplicaServices(
                 SELF,
                 1,

@@ -28,7 +28,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.driver.HistoryPin;
-import dev.sluice.replica.driver.LoadHost;
+import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.Configuration;
@@ -69,7 +69,7 @@ final class MemberDriverTest {
     private final VirtualTime time = new VirtualTime();
     private final CrashableFileSystem files = new CrashableFileSystem();
     private final DiskSpaceReservations ledger = DiskSpaceReservations.of(files, DIRECTORY);
-    private final Host host = new Host();
+    private final FakeTarget target = new FakeTarget();
 
     /**
      * B.10: a replica that finds a staged load on disk and its unapplied publish in the log keeps the files, whatever the leader orders
@@ -80,14 +80,14 @@ final class MemberDriverTest {
         Manifest manifest = stage(4);
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores);
-            MemberDriver loads = new MemberDriver(host, node);
-            host.awaited = 4;
+            MemberDriver loads = new MemberDriver(target, node);
+            target.awaited = 4;
             loads.onDirectiveWhileInactive(cleanUpDirective(5));
             time.advance(1_000);
             assertThat(loads.isStaged(publish(manifest))).isTrue();
             assertThat(files.exists(DIRECTORY.resolve("4/0.sst"))).isTrue();
 
-            host.awaited = 0;
+            target.awaited = 0;
             loads.onViewChanged();
             time.advance(1_000);
             assertThat(files.exists(DIRECTORY.resolve("4/0.sst"))).isFalse();
@@ -99,14 +99,14 @@ final class MemberDriverTest {
     @Test
     void filesStagedForThePreviousLoadAreNotPreparedForTheNext() throws IOException {
         stage(4);
-        host.role = RoleName.SECONDARY;
-        host.awaited = 4;
+        target.role = RoleName.SECONDARY;
+        target.awaited = 4;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             loads.onGroupLoad(publishOf(1, 5));
-            assertThat(host.prepared).isEmpty();
+            assertThat(target.prepared).isEmpty();
             loads.onGroupLoad(publishOf(2, 4));
-            assertThat(host.prepared).containsExactly(4L);
+            assertThat(target.prepared).containsExactly(4L);
             loads.close();
         }
     }
@@ -115,18 +115,18 @@ final class MemberDriverTest {
     @Test
     void thePrimaryProposesThePublishWhenItsTurnComesAndItHasPrepared() throws IOException {
         stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             loads.onDirective(toPublish(4).setAwaitsTurn(true));
             time.advance(1_000);
-            assertThat(host.prepared).isEmpty();
-            assertThat(host.proposed).isEmpty();
+            assertThat(target.prepared).isEmpty();
+            assertThat(target.proposed).isEmpty();
             loads.onDirective(toPublish(4));
-            assertThat(host.prepared).containsExactly(4L);
-            assertThat(host.proposed).isEmpty();
-            host.prepareEnds.get(0).accept(null);
-            assertThat(host.proposed).containsExactly(4L);
+            assertThat(target.prepared).containsExactly(4L);
+            assertThat(target.proposed).isEmpty();
+            target.prepareEnds.get(0).accept(null);
+            assertThat(target.proposed).containsExactly(4L);
             loads.close();
         }
     }
@@ -134,10 +134,10 @@ final class MemberDriverTest {
     @Test
     void onlyAPrimaryThatHasYetToSwitchPostponesOtherWork() throws IOException {
         Manifest manifest = stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         List<String> done = new ArrayList<>();
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             loads.onDirective(toPublish(4));
             assertThat(loads.postponeForSwitch(() -> done.add("merge"))).isFalse();
 
@@ -156,14 +156,14 @@ final class MemberDriverTest {
     @Test
     void thePrimaryWaitsForItsPreparationEvenOnItsTurn() throws IOException {
         stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             loads.onDirective(toPublish(4));
             time.advance(1_000);
-            assertThat(host.proposed).isEmpty();
-            host.prepareEnds.get(0).accept(new IllegalStateException("no memory to flush"));
-            assertThat(host.proposed).containsExactly(4L);
+            assertThat(target.proposed).isEmpty();
+            target.prepareEnds.get(0).accept(new IllegalStateException("no memory to flush"));
+            assertThat(target.proposed).containsExactly(4L);
             loads.close();
         }
     }
@@ -190,7 +190,7 @@ final class MemberDriverTest {
     void aResumedPublishIsTimedFromTheResume() throws IOException {
         withStagedLoad((loads, metrics) -> {
             loads.onDirective(toPublish(4));
-            host.prepareEnds.get(0).accept(null);
+            target.prepareEnds.get(0).accept(null);
             loads.onDirective(toPublish(4).setGoal(LoadGoal.PAUSE));
             time.advance(1_000);
             assertMetrics(metrics, 1, 1_000, 0, 0);
@@ -199,7 +199,7 @@ final class MemberDriverTest {
             time.advance(300);
 
             assertMetrics(metrics, 1, 1_300, 1, 300);
-            assertThat(host.prepared).hasSize(1);
+            assertThat(target.prepared).hasSize(1);
         });
     }
 
@@ -210,7 +210,7 @@ final class MemberDriverTest {
             assertMetrics(metrics, 1, 0, 0, 0);
             loads.onDirective(toPublish(4));
             assertMetrics(metrics, 1, 0, 1, 0);
-            host.role = RoleName.INACTIVE;
+            target.role = RoleName.INACTIVE;
             loads.onViewChanged();
             assertMetrics(metrics, 1, 0, 0, 0);
         });
@@ -245,7 +245,7 @@ final class MemberDriverTest {
             loads.onDirective(toPublish(4).setGoal(LoadGoal.PAUSE).setKeepFromMs(1));
             assertThat(ownReport(loads).isReadyToPublish()).isTrue();
 
-            host.pin = new HistoryPin(false, "the history is too short");
+            target.pin = new HistoryPin(false, "the history is too short");
             assertThat(ownReport(loads).isReadyToPublish()).isFalse();
         });
     }
@@ -253,21 +253,21 @@ final class MemberDriverTest {
     @Test
     void aReplacementCountsAsStagedOnceItsGenerationIsFilled() throws IOException {
         withStagedLoad((loads, metrics) -> {
-            host.stageStep = reserve -> host.engineCalls.size() < 3;
+            target.stageStep = reserve -> target.engineCalls.size() < 3;
             loads.onDirective(toReplace(4));
             assertThat(ownReport(loads).isReadyToPublish()).isFalse();
             assertThat(ownReport(loads).message()).isEqualTo("preparing the publish");
 
             time.advance(10);
-            assertThat(host.engineCalls).hasSize(3);
+            assertThat(target.engineCalls).hasSize(3);
             assertThat(ownReport(loads).isReadyToPublish()).isTrue();
 
             time.advance(1_000);
-            assertThat(host.engineCalls).as("a later pass catches up").hasSize(4);
+            assertThat(target.engineCalls).as("a later pass catches up").hasSize(4);
 
             loads.onDirective(cleanUpDirective(4));
             time.advance(5_000);
-            assertThat(host.engineCalls).hasSize(5).endsWith("discard");
+            assertThat(target.engineCalls).hasSize(5).endsWith("discard");
         });
     }
 
@@ -275,20 +275,20 @@ final class MemberDriverTest {
     void keptWritesWaitForTheirPinAndForDiskSpace() throws IOException {
         withStagedLoad((loads, metrics) -> {
             files.setCapacityBytes(1L << 40);
-            host.hasAppliedPin = false;
-            host.stageStep = reserve -> {
+            target.hasAppliedPin = false;
+            target.stageStep = reserve -> {
                 reserve.accept(1L << 41);
                 assertThat(ledger.reservedBytes()).isEqualTo(1L << 41);
                 return false;
             };
-            host.role = RoleName.SECONDARY;
+            target.role = RoleName.SECONDARY;
             GroupOrder order =
                     groupOrder(1, toPublish(4).setGoal(LoadGoal.DOWNLOAD).setKeepFromMs(1));
             loads.onGroupLoad(order);
             time.advance(1_000);
-            assertThat(host.engineCalls).isEmpty();
+            assertThat(target.engineCalls).isEmpty();
 
-            host.hasAppliedPin = true;
+            target.hasAppliedPin = true;
             time.advance(1_000);
             MemberReport report = LoadWire.report(loads.onGroupLoad(order).getState());
             assertThat(report.error()).extracting(LoadError::code).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
@@ -306,7 +306,7 @@ final class MemberDriverTest {
     @Test
     void anotherFailureOfTheEngineDoesNotHoldTheLoadBack() throws IOException {
         withStagedLoad((loads, metrics) -> {
-            host.stageStep = reserve -> {
+            target.stageStep = reserve -> {
                 throw new IllegalStateException("the engine is closed");
             };
             loads.onDirective(toReplace(4));
@@ -318,27 +318,28 @@ final class MemberDriverTest {
     @Test
     void aCancelWaitsForARunningStepButNotForAQueuedOne() throws IOException {
         stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         Deque<Runnable> queued = new ArrayDeque<>();
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores, Config.of(ReplicaOptions.schema()), queued::add));
+            MemberDriver loads =
+                    new MemberDriver(target, node(stores, Config.of(ReplicaOptions.schema()), queued::add));
             loads.onDirective(toReplace(4));
             time.advance(10);
             loads.onDirective(toReplace(4).setGoal(LoadGoal.PAUSE));
             assertThat(loads.ended()).isDone();
             queued.remove().run();
-            assertThat(host.engineCalls).isEmpty();
+            assertThat(target.engineCalls).isEmpty();
 
             loads.onDirective(toReplace(4));
             time.advance(10);
-            host.stageStep = reserve -> {
+            target.stageStep = reserve -> {
                 loads.onDirective(cleanUpDirective(4));
-                host.engineCalls.add("end of the step");
+                target.engineCalls.add("end of the step");
                 return true;
             };
             queued.remove().run();
             time.advance(5_000);
-            assertThat(host.engineCalls).containsExactly("stage", "end of the step", "discard");
+            assertThat(target.engineCalls).containsExactly("stage", "end of the step", "discard");
             assertThat(queued).isEmpty();
             loads.close();
         }
@@ -357,12 +358,12 @@ final class MemberDriverTest {
     /** Runs the test with a primary that has staged load 4, and with its node's metrics. */
     private void withStagedLoad(BiConsumer<MemberDriver, Metrics> test) throws IOException {
         stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         try (BlockStores stores = new BlockStores(List.of());
                 Metrics metrics = new Metrics()) {
             NodeLoads node = node(stores);
             node.registerMetrics(metrics);
-            MemberDriver loads = new MemberDriver(host, node);
+            MemberDriver loads = new MemberDriver(target, node);
             test.accept(loads, metrics);
             loads.close();
         }
@@ -381,14 +382,14 @@ final class MemberDriverTest {
     @Test
     void aPreparationThatDoesNotEndIsNotWaitedForWithoutLimit() throws IOException {
         stage(4);
-        host.role = RoleName.PRIMARY;
+        target.role = RoleName.PRIMARY;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             loads.onDirective(toPublish(4));
             time.advance(29_000);
-            assertThat(host.proposed).isEmpty();
+            assertThat(target.proposed).isEmpty();
             time.advance(2_000);
-            assertThat(host.proposed).containsExactly(4L);
+            assertThat(target.proposed).containsExactly(4L);
             loads.close();
         }
     }
@@ -397,14 +398,14 @@ final class MemberDriverTest {
     @Test
     void aPublishThatCameWithACheckpointIsMadeDurable() throws IOException {
         stage(4);
-        host.role = RoleName.SECONDARY;
+        target.role = RoleName.SECONDARY;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
-            host.published = 4;
-            host.applied = 24;
+            MemberDriver loads = new MemberDriver(target, node(stores));
+            target.published = 4;
+            target.applied = 24;
             loads.onGroupLoad(publishOf(1, 4));
             time.advance(1_000);
-            assertThat(host.flushedUpTo).isEqualTo(24);
+            assertThat(target.flushedUpTo).isEqualTo(24);
             loads.onDurable(24);
             loads.onGroupLoad(groupOrder(2, LoadWire.emptyDirective().setLoadId(5)));
             time.advance(1_000);
@@ -416,13 +417,13 @@ final class MemberDriverTest {
     @Test
     void scheduledChecksDoNotRunAfterTheReplicaIsClosed() throws IOException {
         stage(4);
-        host.role = RoleName.SECONDARY;
+        target.role = RoleName.SECONDARY;
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
-            host.published = 4;
+            MemberDriver loads = new MemberDriver(target, node(stores));
+            target.published = 4;
             loads.onGroupLoad(publishOf(1, 4));
             loads.close();
-            host.isEngineClosed = true;
+            target.isEngineClosed = true;
             assertThatCode(() -> time.advance(1_000)).doesNotThrowAnyException();
         }
     }
@@ -449,12 +450,12 @@ final class MemberDriverTest {
         write(mark.staging(4).path().resolve("0.sst"), 3);
         write(mark.staging(4).path().resolve("1.sst.part"), 4);
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver closed = new MemberDriver(host, node(stores));
+            MemberDriver closed = new MemberDriver(target, node(stores));
             assertThat(ledger.reservedBytes()).isEqualTo(106);
             closed.close();
             assertThat(ledger.reservedBytes()).isZero();
 
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             assertThat(ledger.reservedBytes()).isEqualTo(106);
             loads.onDirectiveWhileInactive(cleanUpDirective(5));
             time.advance(1_000);
@@ -469,7 +470,7 @@ final class MemberDriverTest {
     void aStagedLoadReservesNothing() throws IOException {
         stage(4);
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores));
+            MemberDriver loads = new MemberDriver(target, node(stores));
             assertThat(ledger.reservedBytes()).isZero();
             loads.close();
         }
@@ -478,12 +479,12 @@ final class MemberDriverTest {
     /** B.22: the query shows why each replica is not making progress. */
     @Test
     void aThrottledReplicaReportsIt() {
-        host.role = RoleName.SECONDARY;
+        target.role = RoleName.SECONDARY;
         Config config =
                 Config.of(ReplicaOptions.schema(), Map.of("replication.bulk_load_bytes_per_second_max", "5000"));
         GroupOrder wanted = groupOrder(1, LoadWire.emptyDirective().setLoadId(4).setGoal(LoadGoal.DOWNLOAD));
         try (BlockStores stores = new BlockStores(List.of())) {
-            MemberDriver loads = new MemberDriver(host, node(stores, config, neverRuns -> {}));
+            MemberDriver loads = new MemberDriver(target, node(stores, config, neverRuns -> {}));
             loads.onGroupLoad(wanted);
             time.advance(1_000);
             assertThat(loads.onGroupLoad(wanted).getState().getMessage())
@@ -495,13 +496,13 @@ final class MemberDriverTest {
     /** B.22 */
     @Test
     void aReplicaWaitingForASlotReportsItsQueuePosition() {
-        host.role = RoleName.SECONDARY;
+        target.role = RoleName.SECONDARY;
         Config config = Config.of(
                 ReplicaOptions.schema(), Map.of("replication.max_concurrent_bulk_load_downloading_count", "0"));
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores, config, neverRuns -> {});
             node.slots().acquire(2, "another", 2, () -> {});
-            MemberDriver loads = new MemberDriver(host, node);
+            MemberDriver loads = new MemberDriver(target, node);
             GroupOrder wanted =
                     groupOrder(1, LoadWire.emptyDirective().setLoadId(4).setGoal(LoadGoal.DOWNLOAD));
             assertThat(loads.onGroupLoad(wanted).getState().getMessage())
@@ -513,13 +514,13 @@ final class MemberDriverTest {
 
     @Test
     void aReplicaOfALoadOfHigherPriorityGetsTheNextSlot() {
-        host.role = RoleName.SECONDARY;
+        target.role = RoleName.SECONDARY;
         Config config = Config.of(
                 ReplicaOptions.schema(), Map.of("replication.max_concurrent_bulk_load_downloading_count", "0"));
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores, config, neverRuns -> {});
             node.slots().acquire(2, "another", 2, () -> {});
-            MemberDriver loads = new MemberDriver(host, node);
+            MemberDriver loads = new MemberDriver(target, node);
             loads.onGroupLoad(groupOrder(
                     1,
                     LoadWire.emptyDirective()
@@ -534,13 +535,13 @@ final class MemberDriverTest {
     /** A leaked slot would be lost to all replicas of the node. */
     @Test
     void aReplicaThatGetsNoThreadReleasesItsSlot() {
-        host.role = RoleName.LEARNER;
+        target.role = RoleName.LEARNER;
         GroupOrder wanted = groupOrder(1, LoadWire.emptyDirective().setLoadId(4).setGoal(LoadGoal.DOWNLOAD));
         try (BlockStores stores = new BlockStores(List.of())) {
             NodeLoads node = node(stores, Config.of(ReplicaOptions.schema()), task -> {
                 throw new Error("unable to create native thread");
             });
-            MemberDriver loads = new MemberDriver(host, node);
+            MemberDriver loads = new MemberDriver(target, node);
             loads.onGroupLoad(wanted);
             time.advance(1_000);
             assertThat(loads.onGroupLoad(wanted).getState().getMessage()).contains("unable to create native thread");
@@ -564,7 +565,7 @@ final class MemberDriverTest {
                     Config.of(ReplicaOptions.schema()),
                     Runnable::run,
                     task -> deleters.remove().execute(task));
-            MemberDriver loads = new MemberDriver(host, node);
+            MemberDriver loads = new MemberDriver(target, node);
             loads.onDirectiveWhileInactive(cleanUpDirective(4));
             assertThat(files.exists(DIRECTORY.resolve("4/0.sst"))).isTrue();
             time.advance(5_000);
@@ -634,7 +635,7 @@ final class MemberDriverTest {
     }
 
     /** A fake replica whose role and log contents the test controls. */
-    private final class Host implements LoadHost {
+    private final class FakeTarget implements LoadTarget {
         @Override
         public HistoryPin historyPin(long loadId) {
             return pin;

@@ -297,7 +297,7 @@ final class GroupSimulation {
                     .findFirst()
                     .orElseGet(() -> fit.stream()
                             .filter(node -> node.alive)
-                            .max(Comparator.comparingLong(node -> node.history.prepared()))
+                            .max(Comparator.comparingLong(node -> node.recentMutations.prepared()))
                             .orElse(fit.get(0)));
             reconfigure(primary.address, fit);
         }

@@ -16,8 +16,8 @@ class HandOverTest {
     private static final HostPort SELF = new HostPort("10.0.0.1", 34801);
     private static final HostPort PEER = new HostPort("10.0.0.2", 34801);
 
-    private final History history = new History(Limits.DEFAULT, 0, List.of(), 0);
-    private Role role = Role.initial(SELF, history, Limits.DEFAULT);
+    private final RecentMutations recentMutations = new RecentMutations(Limits.DEFAULT, 0, List.of(), 0);
+    private Role role = Role.initial(SELF, recentMutations, Limits.DEFAULT);
     private Prepare lastSent = new Prepare(0, Ballot.NONE, SELF, List.of(), 0, false, 0, 0);
     private List<Effect> effects = List.of();
 
@@ -31,7 +31,7 @@ class HandOverTest {
 
         step(primary -> primary.onWrite(new Write(1, List.of()), 1, 1));
         assertThat(effects).containsExactly(new Effect.Refuse(1, ErrorCode.ERR_INVALID_STATE));
-        assertThat(history.prepared()).isEqualTo(history.committed());
+        assertThat(recentMutations.prepared()).isEqualTo(recentMutations.committed());
     }
 
     @Test
@@ -105,11 +105,12 @@ class HandOverTest {
     }
 
     private void acknowledgeAll() {
-        step(primary -> primary.onLogWritten(history.lastAppend(), 5));
+        step(primary -> primary.onLogWritten(recentMutations.lastAppend(), 5));
         long message = lastSent.messageId();
         step(primary -> primary.onPrepareAnswer(
                 PEER,
-                new PrepareAnswer(message, Outcome.OK, new Ballot(1), history.prepared(), history.committed()),
+                new PrepareAnswer(
+                        message, Outcome.OK, new Ballot(1), recentMutations.prepared(), recentMutations.committed()),
                 5));
     }
 

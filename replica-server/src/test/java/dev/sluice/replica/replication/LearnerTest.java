@@ -36,10 +36,10 @@ final class LearnerTest {
 
     @BeforeEach
     void relearnWithTheLostProposalInTheLog() {
-        History history = new History(
+        RecentMutations recentMutations = new RecentMutations(
                 Limits.DEFAULT, 0, List.of(mutation(1, 10, "one"), mutation(2, 20, "two")), FIRST_LEARN_ID - 1);
-        history.commitTo(2);
-        learner = Role.initial(SELF, history, Limits.DEFAULT);
+        recentMutations.commitTo(2);
+        learner = Role.initial(SELF, recentMutations, Limits.DEFAULT);
         perform(learner.onDirective(new Configuration(BALLOT, PRIMARY, List.of(), List.of(SELF), 1), 0));
         perform(learner.onLearned(FIRST_LEARN_ID, new LearnAnswer.Log(List.of(), 3), 0));
         prepare(FIRST_LEARN_ID, List.of(LOST), 2);

@@ -74,8 +74,8 @@ class RoleTransitionsTest {
         if (effect instanceof Effect.Answer answer) {
             return name + " " + answer.answer().outcome();
         }
-        if (effect instanceof Effect.SendCatchUp teach) {
-            return name + " " + teach.lesson();
+        if (effect instanceof Effect.SendCatchUp sendCatchUp) {
+            return name + " " + sendCatchUp.method();
         }
         if (effect instanceof Effect.Send send) {
             return name + " " + send.prepare().mutations().size();
@@ -178,9 +178,10 @@ class RoleTransitionsTest {
     }
 
     private static Role found() {
-        History history = new History(Limits.DEFAULT, 0, List.of(mutation(1, 3), mutation(2, 3), mutation(3, 3)), 7);
-        history.commitTo(2);
-        return Role.initial(SELF, history, Limits.DEFAULT);
+        RecentMutations recentMutations =
+                new RecentMutations(Limits.DEFAULT, 0, List.of(mutation(1, 3), mutation(2, 3), mutation(3, 3)), 7);
+        recentMutations.commitTo(2);
+        return Role.initial(SELF, recentMutations, Limits.DEFAULT);
     }
 
     private static Role directed(Configuration configuration) {

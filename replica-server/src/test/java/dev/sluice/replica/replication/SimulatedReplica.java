@@ -27,7 +27,7 @@ final class SimulatedReplica implements Effect.Handler {
     final TreeMap<Long, Mutation> engine = new TreeMap<>();
     private final Map<Long, Consumer<PrepareAnswer>> prepares = new HashMap<>();
     private final Map<Long, Consumer<LearnAnswer>> lessons = new HashMap<>();
-    History history = new History(GroupSimulation.LIMITS, 0, List.of(), 0);
+    RecentMutations recentMutations = new RecentMutations(GroupSimulation.LIMITS, 0, List.of(), 0);
     Role role;
     int incarnation;
     boolean alive;
@@ -40,7 +40,7 @@ final class SimulatedReplica implements Effect.Handler {
     SimulatedReplica(GroupSimulation group, HostPort address) {
         this.group = group;
         this.address = address;
-        this.role = Role.initial(address, history, GroupSimulation.LIMITS);
+        this.role = Role.initial(address, recentMutations, GroupSimulation.LIMITS);
     }
 
     long applied() {
@@ -88,8 +88,8 @@ final class SimulatedReplica implements Effect.Handler {
         }
         log.clear();
         log.putAll(disk);
-        history = new History(GroupSimulation.LIMITS, applied(), uncommitted, group.nowMs * 1000);
-        role = Role.initial(address, history, GroupSimulation.LIMITS);
+        recentMutations = new RecentMutations(GroupSimulation.LIMITS, applied(), uncommitted, group.nowMs * 1000);
+        role = Role.initial(address, recentMutations, GroupSimulation.LIMITS);
     }
 
     void tick() {
@@ -244,13 +244,13 @@ final class SimulatedReplica implements Effect.Handler {
     }
 
     @Override
-    public void teach(Effect.SendCatchUp effect) {
+    public void sendCatchUp(Effect.SendCatchUp effect) {
         Consumer<LearnAnswer> asked = lessons.remove(effect.token());
         if (asked == null) {
             return;
         }
         CatchUpRequest ask = effect.ask();
-        switch (effect.lesson()) {
+        switch (effect.method()) {
             case REFUSE -> asked.accept(new LearnAnswer.Failed("refused"));
             case PREPARES -> asked.accept(new LearnAnswer.Log(List.of(), ask.lastCommitted() + 1));
             case CHECKPOINT -> asked.accept(new LearnAnswer.Installed(applied()));
@@ -259,20 +259,20 @@ final class SimulatedReplica implements Effect.Handler {
     }
 
     private void sendLog(CatchUpRequest ask, Consumer<LearnAnswer> asked) {
-        long upTo = Math.min(history.committed(), ask.lastCommitted() + 5);
+        long upTo = Math.min(recentMutations.committed(), ask.lastCommitted() + 5);
         if (!log.containsKey(ask.lastCommitted() + 1) || upTo <= ask.lastCommitted()) {
             asked.accept(new LearnAnswer.Installed(applied()));
             return;
         }
         List<Mutation> found = new ArrayList<>(
                 log.subMap(ask.lastCommitted() + 1, true, upTo, true).values());
-        boolean all = upTo == history.committed();
+        boolean all = upTo == recentMutations.committed();
         asked.accept(new LearnAnswer.Log(found, all ? upTo + 1 : 0));
         perform(role.onLogSentToLearner(ask, upTo, all, group.nowMs));
     }
 
     @Override
-    public void askToLearn(Effect.RequestCatchUp effect) {
+    public void requestCatchUp(Effect.RequestCatchUp effect) {
         SimulatedReplica primary = group.nodeAt(effect.primary());
         int mine = incarnation;
         long learnId = effect.ask().learnId();
@@ -342,6 +342,7 @@ final class SimulatedReplica implements Effect.Handler {
     @Override
     public String toString() {
         return address + " " + (alive ? role.name() : "down") + " " + role.configuration() + " engine " + applied()
-                + " committed " + history.committed() + " prepared " + history.prepared() + " " + role.status();
+                + " committed " + recentMutations.committed() + " prepared " + recentMutations.prepared() + " "
+                + role.status();
     }
 }

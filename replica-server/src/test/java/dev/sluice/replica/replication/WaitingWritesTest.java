@@ -17,8 +17,8 @@ class WaitingWritesTest {
     private static final int WAITING_MAX = 3;
     private static final Limits LIMITS = new Limits(ROUNDS, 1 << 20, WAITING_MAX, 3_000, 1 << 20, 8, 256, 1 << 20);
 
-    private final History history = new History(LIMITS, 0, List.of(), 0);
-    private Role role = Role.initial(SELF, history, LIMITS);
+    private final RecentMutations recentMutations = new RecentMutations(LIMITS, 0, List.of(), 0);
+    private Role role = Role.initial(SELF, recentMutations, LIMITS);
 
     @Test
     void writesAboveTheQueueLimitAreRejectedUntilARoundEnds() {
@@ -74,8 +74,8 @@ class WaitingWritesTest {
     }
 
     private void answer(Prepare prepare, Outcome outcome, long nowMs) {
-        PrepareAnswer answer =
-                new PrepareAnswer(prepare.messageId(), outcome, new Ballot(5), history.prepared(), history.committed());
+        PrepareAnswer answer = new PrepareAnswer(
+                prepare.messageId(), outcome, new Ballot(5), recentMutations.prepared(), recentMutations.committed());
         role = role.onPrepareAnswer(MEMBER, answer, nowMs).next();
     }
 
@@ -88,6 +88,6 @@ class WaitingWritesTest {
     }
 
     private void logIsWritten() {
-        role = role.onLogWritten(history.prepared(), 1).next();
+        role = role.onLogWritten(recentMutations.prepared(), 1).next();
     }
 }

@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.metrics.MetricEntity;
 import dev.sluice.common.metrics.MetricEntity.Figure;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Per-replica and per-disk metrics, under the names that Pegasus' tools query. */
-final class PegasusReplicaMetrics implements MetricEntitySource {
+public final class PegasusReplicaMetrics implements MetricEntitySource {
     private static final Logger LOG = LoggerFactory.getLogger(PegasusReplicaMetrics.class);
     private static final String APP = "replica*app.pegasus*";
     private static final String REPLICA = "replica*eon.replica*";
@@ -37,7 +37,7 @@ final class PegasusReplicaMetrics implements MetricEntitySource {
     private final DataDirectories disks;
     private final EngineFactory engines;
 
-    PegasusReplicaMetrics(Replicas replicas, DataDirectories disks, EngineFactory engines) {
+    public PegasusReplicaMetrics(Replicas replicas, DataDirectories disks, EngineFactory engines) {
         this.replicas = replicas;
         this.disks = disks;
         this.engines = engines;
@@ -148,19 +148,19 @@ final class PegasusReplicaMetrics implements MetricEntitySource {
         RequestCounts counts = replica.requests();
         List<Named> all = new ArrayList<>();
         for (RequestKind kind : RequestKind.values()) {
-            String word = kind.label();
+            String label = kind.label();
             all.add(Named.rate(
-                    word + "_requests",
-                    APP + word + "_qps",
+                    label + "_requests",
+                    APP + label + "_qps",
                     "requests",
-                    "Answered " + word + " requests.",
+                    "Answered " + label + " requests.",
                     counts.requests(kind)));
             if (kind.hasBytes()) {
                 all.add(Named.rate(
-                        word + "_bytes",
-                        APP + word + "_bytes",
+                        label + "_bytes",
+                        APP + label + "_bytes",
                         "bytes",
-                        "Bytes that " + word + " requests read or wrote.",
+                        "Bytes that " + label + " requests read or wrote.",
                         counts.bytes(kind)));
             }
         }

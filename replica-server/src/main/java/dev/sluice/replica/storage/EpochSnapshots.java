@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch;
+package dev.sluice.replica.storage;
 
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineSnapshot;

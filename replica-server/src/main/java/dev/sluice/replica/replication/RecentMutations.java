@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All uncommitted mutations stay in memory, as do the latest committed ones, for lagging peers. Decree, ballot and proposal timestamp
  * identify a mutation uniquely, even if a primary lost its last proposals in a crash and continued under the same ballot.
  */
-public final class History {
+public final class RecentMutations {
     private final Limits limits;
     private final TreeMap<Long, Mutation> tail = new TreeMap<>();
     private final Deque<Appended> appends = new ArrayDeque<>();
@@ -29,13 +29,13 @@ public final class History {
     private long messageId;
 
     /**
-     * Creates the history of a replica recovered from disk.
+     * Starts with the state that a replica recovered from disk.
      *
      * @param committed decree of the last committed mutation, applied to the engine
      * @param uncommitted the mutations after it, in order and without gaps
      * @param learnId initial id for learn requests; must exceed the ids used by earlier incarnations
      */
-    public History(Limits limits, long committed, List<Mutation> uncommitted, long learnId) {
+    public RecentMutations(Limits limits, long committed, List<Mutation> uncommitted, long learnId) {
         this.limits = limits;
         this.committed = committed;
         this.prepared = committed;

@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.http.BadRequestException;
 import dev.sluice.common.http.HttpQuery;
@@ -16,21 +16,24 @@ import java.util.Locale;
 import java.util.Map;
 
 /** The HTTP endpoints that describe a server's replicas. */
-final class ReplicaRoutes {
+public final class ReplicaRoutes {
     private final Replicas replicas;
 
     private ReplicaRoutes(Replicas replicas) {
         this.replicas = replicas;
     }
 
-    static void register(HttpRoutes routes, Replicas replicas) {
-        ReplicaRoutes ours = new ReplicaRoutes(replicas);
-        routes.get("/replica/info", "[app_id=<id>]: the replicas of this node, by partition", ours::info)
-                .get("/replica/data_version", "app_id=<id>: the value format version, by partition", ours::dataVersion)
+    public static void register(HttpRoutes routes, Replicas replicas) {
+        ReplicaRoutes instance = new ReplicaRoutes(replicas);
+        routes.get("/replica/info", "[app_id=<id>]: the replicas of this node, by partition", instance::info)
+                .get(
+                        "/replica/data_version",
+                        "app_id=<id>: the value format version, by partition",
+                        instance::dataVersion)
                 .get(
                         "/replica/manual_compaction",
                         "app_id=<id>: how many replicas of an app have a queued, running or finished manual compaction",
-                        ours::compaction);
+                        instance::compaction);
         AppEnvLookup apps = new AppEnvLookup(replicas);
         for (String path : List.of("/replica/info", "/replica/data_version", "/replica/manual_compaction")) {
             routes.openToApp(path, query -> apps.envsOf(appId(query)));

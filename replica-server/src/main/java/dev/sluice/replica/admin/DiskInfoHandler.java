@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.AdminRpcs;
@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the admin query for this node's disks. */
-final class DiskInfoHandler {
+public final class DiskInfoHandler {
     private static final long BYTES_PER_MB = 1 << 20;
 
     private final Replicas replicas;
@@ -35,7 +35,7 @@ final class DiskInfoHandler {
         this.disks = disks;
     }
 
-    static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {
+    public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {
         DiskInfoHandler handler = new DiskInfoHandler(replicas, disks);
         handlers.on(
                 AdminRpcs.QUERY_DISK_INFO,

@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch.stored;
+package dev.sluice.replica.epoch;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.RpcClient;

@@ -16,7 +16,13 @@ import org.jspecify.annotations.Nullable;
  * The callbacks through which a replica notifies and queries the bulk load code. Unless noted otherwise, they run on the replica's event
  * loop and must not block.
  */
-public interface LoadHooks extends AutoCloseable {
+public interface ReplicaLoads extends AutoCloseable {
+    /** Creates the loads of each replica. */
+    interface Factory {
+        /** Called on the replica's event loop, when its engine and log are open and before it has a role. */
+        ReplicaLoads attach(LoadTarget target);
+    }
+
     /** True if the files of that publish are verified and on this disk. */
     boolean isStaged(Publish publish);
 
@@ -40,7 +46,7 @@ public interface LoadHooks extends AutoCloseable {
     /** Id of the load staged here, 0 for none. A learner sends it to its primary. */
     long stagedLoadId();
 
-    /** Called when the role, ballot or members change. {@link LoadHost#view} has the new values. */
+    /** Called when the role, ballot or members change. {@link LoadTarget#view} has the new values. */
     void onViewChanged();
 
     /** The engine has applied the publish; reads see it. Called again for a publish that a restart replays. */

@@ -29,7 +29,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts a replica to the interface that the bulk load code uses. */
-record ReplicaLoadHost(Replica replica, ReplicaServices services, Path loadDirectory) implements LoadHost {
+record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDirectory) implements LoadTarget {
     private static final int TIMEOUT_MS = 3_000;
 
     @Override

@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Handles the admin queries about this node's replicas. */
-final class ReplicaInfoHandlers {
+public final class ReplicaInfoHandlers {
     private static final String APP_TYPE = "pegasus";
 
     private final Replicas replicas;
@@ -42,17 +42,17 @@ final class ReplicaInfoHandlers {
         this.disks = disks;
     }
 
-    static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {
-        ReplicaInfoHandlers ours = new ReplicaInfoHandlers(replicas, disks);
+    public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {
+        ReplicaInfoHandlers instance = new ReplicaInfoHandlers(replicas, disks);
         handlers.on(AdminRpcs.QUERY_REPLICA_INFO, Access.CLIENTS, (caller, header, request, responder) -> {
-            var unused = ours.replicas().thenAccept(responder::reply);
+            var unused = instance.replicas().thenAccept(responder::reply);
         });
         handlers.on(
                 AdminRpcs.QUERY_APP_INFO,
                 Access.CLIENTS,
-                (caller, header, request, responder) -> responder.reply(ours.apps()));
+                (caller, header, request, responder) -> responder.reply(instance.apps()));
         handlers.on(AdminRpcs.QUERY_REPLICA_DECREE, Access.CLIENTS, (caller, header, request, responder) -> {
-            var unused = ours.decree(Wire.gpid(request.getPid())).thenAccept(responder::reply);
+            var unused = instance.decree(Wire.gpid(request.getPid())).thenAccept(responder::reply);
         });
     }
 

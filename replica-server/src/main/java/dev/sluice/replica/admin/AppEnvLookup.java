@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcAuthorizer;
@@ -15,7 +15,7 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the envs, and with them the access lists, of the app that a request to this server refers to. */
-record AppEnvLookup(Replicas replicas) implements RpcAuthorizer.Apps {
+public record AppEnvLookup(Replicas replicas) implements RpcAuthorizer.Apps {
     @Override
     public List<Map<String, String>> envsOf(RequestHeader header, TBase<?, ?> request) {
         // The sender chooses the header, so it must not decide about a command that ignores it.

@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch.stored;
+package dev.sluice.replica.epoch;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.file.DiskSpaceReservations;

@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.replica.disk.DataDirectories;
@@ -17,10 +17,10 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /** Registers the metrics of a replica server for its replicas, disks, loads and transfers. */
-final class ReplicaServerMetrics {
+public final class ReplicaServerMetrics {
     private ReplicaServerMetrics() {}
 
-    static void register(
+    public static void register(
             Metrics metrics,
             Replicas replicas,
             AgreedClock clock,

@@ -23,7 +23,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The interface of a replica to the bulk load code. Calls and callbacks run on {@link #loop}. */
-public interface LoadHost extends ReplicaLoadView {
+public interface LoadTarget extends ReplicaLoadView {
     Gpid gpid();
 
     /** The address of this server in partition configurations. */
@@ -60,10 +60,10 @@ public interface LoadHost extends ReplicaLoadView {
     /** On a primary: whether the write history is pinned for the load. A change is followed by a report. */
     HistoryPin historyPin(long loadId);
 
-    /** Schedules flushes until the decree is durable, which {@link LoadHooks#onDurable} signals. */
+    /** Schedules flushes until the decree is durable, which {@link ReplicaLoads#onDurable} signals. */
     void flushSoon(long decree);
 
-    /** Sends a report to the leader immediately, because {@link LoadHooks#report} has changed. */
+    /** Sends a report to the leader immediately, because {@link ReplicaLoads#report} has changed. */
     void reportChanged();
 
     /** Whether this replica has applied the pin of the write history for the load. */
@@ -97,7 +97,7 @@ public interface LoadHost extends ReplicaLoadView {
     /** Requests part of a load's file from another member. Thread-safe. */
     CompletableFuture<LoadPartReply> requestPart(HostPort member, LoadPartRequest request);
 
-    /** The primary's reply to a member that the group can do without, see {@link LoadHooks#onProgress}. */
+    /** The primary's reply to a member that the group can do without, see {@link ReplicaLoads#onProgress}. */
     ErrorCode DISPENSABLE = ErrorCode.ERR_NO_NEED_OPERATE;
 
     /** Fails the replica: it stops serving and reports the cause, so that a learner can replace it. */

@@ -1,4 +1,4 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;

@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch.stored;
+package dev.sluice.replica.epoch;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -48,7 +48,7 @@ public final class StoredEpochs {
     private long lastScrubMs;
     private boolean closed;
 
-    /** @param onNews called when {@link #reports} changes */
+    /** @param onReportChanged called when {@link #reports} changes */
     public StoredEpochs(
             StoredEpochServices services,
             Gpid gpid,
@@ -56,14 +56,14 @@ public final class StoredEpochs {
             EventLoop loop,
             EngineSlot slot,
             RoleHost replica,
-            Runnable onNews) {
+            Runnable onReportChanged) {
         this.services = services;
         this.gpid = gpid;
         this.directory = directory;
         this.loop = loop;
         this.slot = slot;
         this.replica = replica;
-        this.onReportChanged = onNews;
+        this.onReportChanged = onReportChanged;
     }
 
     /** The rows of that epoch; null if there is no complete copy. Any thread. */

@@ -1,9 +1,10 @@
-package dev.sluice.replica;
+package dev.sluice.replica.admin;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.command.RemoteCommands;
+import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.Engine;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * The remote commands that address individual replicas: those of the given apps and partitions, or all. Only primaries and secondaries
  * respond, one line each. A requested partition without such a replica is listed as not found.
  */
-final class ReplicaCommands {
+public final class ReplicaCommands {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCommands.class);
     private static final String IDS = "[id1,id2,...] - ";
     private static final String WHERE = "; an id is 'app_id' or 'app_id.partition_index'; the default is all replicas";
@@ -46,29 +47,33 @@ final class ReplicaCommands {
         this.self = self;
     }
 
-    static void register(RemoteCommands commands, Replicas replicas, HostPort self) {
-        ReplicaCommands ours = new ReplicaCommands(replicas, self);
+    /** Registers these commands, and those that have classes of their own. */
+    public static void register(RemoteCommands commands, Replicas replicas, HostPort self, Clock clock) {
+        commands.register(DigestCommand.NAME, DigestCommand.HELP, new DigestCommand(replicas, clock)::answer)
+                .register(GenerationsCommand.NAME, GenerationsCommand.HELP, new GenerationsCommand(replicas)::answer)
+                .register(ScrubCommand.NAME, ScrubCommand.HELP, new ScrubCommand(replicas)::answer);
+        ReplicaCommands instance = new ReplicaCommands(replicas, self);
         commands.register(
                         "replica.query-app-envs",
                         IDS + "show each replica's app envs" + WHERE,
-                        arguments -> ours.runOnEventLoop(arguments, ReplicaCommands::envs))
+                        arguments -> instance.runOnEventLoop(arguments, ReplicaCommands::envs))
                 .register(
                         "replica.query-compact",
                         IDS + "show each replica's manual compaction status" + WHERE,
-                        arguments -> ours.runOnEventLoop(
+                        arguments -> instance.runOnEventLoop(
                                 arguments, replica -> replica.compaction().describe(LocalTimeZone.get())))
                 .register(
                         "replica.query-progress",
                         IDS + "show each replica's prepared, committed, applied and durable decrees" + WHERE,
-                        arguments -> ours.runOnEventLoop(arguments, ReplicaCommands::progress))
+                        arguments -> instance.runOnEventLoop(arguments, ReplicaCommands::progress))
                 .register(
                         "replica.trigger-checkpoint",
                         IDS + "start flushing each replica's applied writes to its storage engine" + WHERE,
-                        arguments -> ours.runOnEventLoop(arguments, ReplicaCommands::trigger));
+                        arguments -> instance.runOnEventLoop(arguments, ReplicaCommands::trigger));
     }
 
-    /** Runs {@code question} on the event loop of each selected replica. */
-    private String runOnEventLoop(List<String> arguments, Function<Replica, String> question) {
+    /** Runs {@code query} on the event loop of each selected replica. */
+    private String runOnEventLoop(List<String> arguments, Function<Replica, String> query) {
         List<String> ids = arguments.stream()
                 .flatMap(argument -> Stream.of(argument.split(",")))
                 .filter(id -> !id.isEmpty())
@@ -82,8 +87,7 @@ final class ReplicaCommands {
             if (ids.isEmpty() || ids.contains(gpid.toString()) || ids.contains(Integer.toString(gpid.appId()))) {
                 asked.put(
                         gpid,
-                        runOnEventLoop(replica, question)
-                                .completeOnTimeout(SILENT, ANSWER_MS_MAX, TimeUnit.MILLISECONDS));
+                        runOnEventLoop(replica, query).completeOnTimeout(SILENT, ANSWER_MS_MAX, TimeUnit.MILLISECONDS));
             }
         }
         Map<Gpid, String> lines = new TreeMap<>();
@@ -103,22 +107,22 @@ final class ReplicaCommands {
     }
 
     private static CompletableFuture<Optional<String>> runOnEventLoop(
-            Replica replica, Function<Replica, String> question) {
+            Replica replica, Function<Replica, String> query) {
         CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
         replica.loop().execute(() -> {
             RoleName role = replica.view().role();
             boolean isMember = role == RoleName.PRIMARY || role == RoleName.SECONDARY;
             answer.complete(
                     isMember && !replica.isClosed()
-                            ? Optional.of((role == RoleName.PRIMARY ? "@P : " : "@S : ") + answer(replica, question))
+                            ? Optional.of((role == RoleName.PRIMARY ? "@P : " : "@S : ") + answer(replica, query))
                             : Optional.empty());
         });
         return answer;
     }
 
-    private static String answer(Replica replica, Function<Replica, String> question) {
+    private static String answer(Replica replica, Function<Replica, String> query) {
         try {
-            return question.apply(replica);
+            return query.apply(replica);
         } catch (RuntimeException e) {
             LOG.warn("{}: a remote command failed", replica.gpid(), e);
             return "ERR: " + e.getMessage();

@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch;
+package dev.sluice.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.sluice.replica.epoch.stored;
+package dev.sluice.replica.epoch;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -106,7 +106,7 @@ final class EpochCopy {
             EventLoop loop,
             EngineSlot slot,
             Supplier<List<HostPort>> peers,
-            Runnable onNews) {
+            Runnable onReportChanged) {
         this.services = services;
         this.gpid = gpid;
         this.epoch = epoch;
@@ -114,7 +114,7 @@ final class EpochCopy {
         this.maintenance = services.maintenance(path);
         this.slot = slot;
         this.peers = peers;
-        this.onReportChanged = onNews;
+        this.onReportChanged = onReportChanged;
         this.disk = new CopyEngine(services, path, epoch);
         this.notBeforeMs = loop.nowMs();
     }
@@ -407,8 +407,8 @@ final class EpochCopy {
 
     private void inBackground(DiskWork work, Consumer<Exception> onFailure) {
         isBusy = true;
-        CompletableFuture<Boolean> mine = new CompletableFuture<>();
-        running = mine;
+        CompletableFuture<Boolean> completion = new CompletableFuture<>();
+        running = completion;
         maintenance.execute(() -> {
             try {
                 Runnable then = work.run();
@@ -416,7 +416,7 @@ final class EpochCopy {
             } catch (IOException | RuntimeException e) {
                 loop.execute(() -> resume(() -> onFailure.accept(e)));
             } finally {
-                mine.complete(true);
+                completion.complete(true);
             }
         });
     }
