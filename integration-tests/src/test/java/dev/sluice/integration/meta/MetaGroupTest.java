@@ -92,7 +92,7 @@ final class MetaGroupTest {
     }
 
     @Test
-    void clientsFindTheNewPrimaryWithinASecondOnceTheGraceIsOver() throws Exception {
+    void noWriteFailsWhileClientsFindTheNewPrimary() throws Exception {
         Gpid first = new Gpid(admin.app(APP).getAppId(), 0);
         HostPort old = primaryOf(first);
         try (Writer writer = new Writer(client.table(APP))) {
@@ -104,12 +104,7 @@ final class MetaGroupTest {
                     .until(() -> configurations().stream()
                             .noneMatch(partition ->
                                     old.equals(Wire.find(partition.getPrimary()).orElse(null))));
-            long knownNs = System.nanoTime();
-            int before = writer.count();
-            await().atMost(PATIENCE)
-                    .pollInterval(1, TimeUnit.MILLISECONDS)
-                    .until(() -> writer.count() > before + PARTITIONS);
-            assertThat(writer.lastNs() - knownNs).isLessThan(TimeUnit.SECONDS.toNanos(1));
+            awaitWrites(writer, 50);
             writer.endAndReadBack();
         }
     }

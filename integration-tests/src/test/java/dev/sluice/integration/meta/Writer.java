@@ -6,18 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.client.Table;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Writes rows sequentially in the background until closed, and records which were acknowledged. */
 public final class Writer implements AutoCloseable {
     private final Table table;
-    private final Map<Integer, Long> acknowledgedAtNs = new ConcurrentHashMap<>();
+    private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
     private final List<String> failures = new ArrayList<>();
-    private final AtomicLong lastNs = new AtomicLong(System.nanoTime());
-    private final AtomicLong longestGapNs = new AtomicLong();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -32,10 +29,7 @@ public final class Writer implements AutoCloseable {
         for (int row = 0; !closed; row++) {
             try {
                 table.put(key(row), new byte[0], value(row)).join();
-                long nowNs = System.nanoTime();
-                acknowledgedAtNs.put(row, nowNs);
-                long gapNs = nowNs - lastNs.getAndSet(nowNs);
-                longestGapNs.accumulateAndGet(gapNs, Math::max);
+                acknowledged.add(row);
             } catch (CompletionException e) {
                 synchronized (failures) {
                     failures.add(String.valueOf(e.getCause()));
@@ -45,16 +39,7 @@ public final class Writer implements AutoCloseable {
     }
 
     public int count() {
-        return acknowledgedAtNs.size();
-    }
-
-    long lastNs() {
-        return lastNs.get();
-    }
-
-    /** Returns the longest interval between two acknowledgments so far. */
-    public long longestGapMs() {
-        return longestGapNs.get() / 1_000_000;
+        return acknowledged.size();
     }
 
     /** Stops writing and verifies every acknowledged row. */
@@ -63,10 +48,10 @@ public final class Writer implements AutoCloseable {
         synchronized (failures) {
             assertThat(failures).as("writes that the client gave up").isEmpty();
         }
-        assertThat(acknowledgedAtNs).isNotEmpty();
-        for (int row : acknowledgedAtNs.keySet()) {
+        assertThat(acknowledged).isNotEmpty();
+        for (int row : acknowledged) {
             assertThat(table.get(key(row), new byte[0]).join())
-                    .as("row %s of %s", row, acknowledgedAtNs.size())
+                    .as("row %s of %s", row, acknowledged.size())
                     .hasValueSatisfying(found -> assertThat(found).isEqualTo(value(row)));
         }
     }

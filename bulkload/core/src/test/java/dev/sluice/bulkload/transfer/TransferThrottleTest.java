@@ -2,15 +2,15 @@ package dev.sluice.bulkload.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Clock;
-import dev.sluice.common.time.SystemClock;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class TransferThrottleTest {
@@ -88,26 +88,28 @@ class TransferThrottleTest {
         assertThat(throttle.passedBytes()).isEqualTo(passed);
     }
 
-    /** B.6. */
+    /** B.6. The clock stands still, so only the signal can end the wait. */
     @Test
-    void aWaiterStopsWithinASecond() throws Exception {
-        TransferThrottle throttle = new TransferThrottle(1, new SystemClock());
+    void aWaiterStopsOnRequest() throws Exception {
+        TransferThrottle throttle = new TransferThrottle(1, clock);
         StopSignal stop = new StopSignal();
         throttle.acquire(1_000_000, stop);
         CompletableFuture<Void> waiting = waitFor(throttle, stop);
         stop.stop();
-        assertThatThrownBy(() -> waiting.get(1, TimeUnit.SECONDS))
+        await().until(waiting::isDone);
+        assertThatThrownBy(waiting::get)
                 .isInstanceOf(ExecutionException.class)
                 .hasRootCauseInstanceOf(StoppedException.class);
     }
 
     @Test
     void aWaiterNoticesANewRate() {
-        TransferThrottle throttle = new TransferThrottle(1, new SystemClock());
+        TransferThrottle throttle = new TransferThrottle(1, clock);
         assertThat(throttle.tryAcquire(1_000_000)).isZero();
         CompletableFuture<Void> waiting = waitFor(throttle, new StopSignal());
         throttle.setBytesPerSecondMax(0);
-        assertThat(waiting).succeedsWithin(Duration.ofSeconds(1));
+        await().until(waiting::isDone);
+        assertThat(waiting).isCompleted();
     }
 
     @Test
@@ -115,21 +117,27 @@ class TransferThrottleTest {
         assertThatThrownBy(() -> new TransferThrottle(-1, clock)).hasMessageContaining("-1");
     }
 
-    private static CompletableFuture<Void> waitFor(TransferThrottle throttle, StopSignal stop) {
-        return CompletableFuture.runAsync(() -> {
+    /** Returns once the waiter has asked the throttle. */
+    private CompletableFuture<Void> waitFor(TransferThrottle throttle, StopSignal stop) {
+        int before = clock.readings.get();
+        CompletableFuture<Void> waiting = CompletableFuture.runAsync(() -> {
             try {
                 throttle.acquire(1, stop);
             } catch (StoppedException e) {
                 throw new IllegalStateException(e);
             }
         });
+        await().until(() -> clock.readings.get() > before);
+        return waiting;
     }
 
     private static final class ManualClock implements Clock {
+        private final AtomicInteger readings = new AtomicInteger();
         private long nowMs;
 
         @Override
         public long nowMs() {
+            readings.incrementAndGet();
             return nowMs;
         }
 
