@@ -2,6 +2,7 @@ package dev.sluice.integration.simulation;
 
 import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.TransferSlots;
+import dev.sluice.bulkload.transfer.testing.DownloadOptionsBuilder;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.RemoteCommands;
@@ -37,7 +38,15 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode {
     private static final List<DataDirectory> DATA = List.of(new DataDirectory("data", Path.of("/data")));
     static final int AVAILABLE_PERCENT_MIN = 10;
-    private static final DownloadOptions DOWNLOADS = new DownloadOptions(4096, 1, 1, 2, 0, 0, 0, false, 10);
+    private static final DownloadOptions DOWNLOADS = new DownloadOptionsBuilder()
+            .windowBytes(4096)
+            .piecesPerFile(1)
+            .filesPerReplica(1)
+            .attemptsMax(2)
+            .backoffMs(0)
+            .backoffMsMax(0)
+            .progressIntervalMs(10)
+            .build();
     private static final int SEGMENT_BYTES = 4096;
 
     private final Cluster cluster;

@@ -18,7 +18,7 @@ import dev.sluice.meta.state.LoadRecord.LoadStarted;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Schedule;
-import dev.sluice.meta.state.ScheduleTimes;
+import dev.sluice.meta.state.ScheduleBuilder;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -51,7 +51,7 @@ final class RetentionTest {
     }
 
     private List<Long> surplus(int keep, long keepMs, long nowMs) {
-        Schedule schedule = new Schedule("local", "/b", "/b", ScheduleTimes.every(60_000), 0, keep, keepMs, false, "");
+        Schedule schedule = new ScheduleBuilder().keep(keep).keepMs(keepMs).build();
         replay(new ScheduleSet(USERS, schedule));
         return Retention.surplus(state, USERS, nowMs).stream()
                 .map(Checkpoint::epoch)
@@ -135,7 +135,7 @@ final class RetentionTest {
     @Test
     void aScheduleDeletesNothingInAnotherDirectory() {
         replay(new ScheduleSet(
-                USERS, new Schedule("local", "/other", "/other", ScheduleTimes.every(60_000), 0, 1, 0, false, "")));
+                USERS, new ScheduleBuilder().root("/other").place("/other").build()));
         assertThat(Retention.surplus(state, USERS, 10_000)).isEmpty();
     }
 

@@ -25,6 +25,7 @@ import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.Schedule;
+import dev.sluice.meta.state.ScheduleBuilder;
 import dev.sluice.meta.state.ScheduleTimes;
 import java.util.List;
 import java.util.OptionalLong;
@@ -59,7 +60,12 @@ final class ScheduledCheckpointsTest {
         record(new FormatRaised(6));
         record(new AppCreated(1, "users", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
         record(new ScheduleSet(
-                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), time.wallMs(), 1, 0, false, "")));
+                1,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(ScheduleTimes.every(HOUR))
+                        .sinceMs(time.wallMs())
+                        .build()));
     }
 
     private void record(MetaRecord record) {
@@ -122,10 +128,21 @@ final class ScheduledCheckpointsTest {
         record(new AppCreated(2, "orders", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
         record(new AppCreated(3, "events", "pegasus", 1, 1, new TreeMap<>(), true, false, 1));
         ScheduleTimes nowhere = new ScheduleTimes(0, List.of(1), "Moon/Tycho");
-        record(new ScheduleSet(2, new Schedule("store", "/b", "/b", nowhere, 1, 1, 0, false, "")));
+        record(new ScheduleSet(
+                2,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(nowhere)
+                        .sinceMs(1)
+                        .build()));
         time.advance(HOUR);
         record(new ScheduleSet(
-                3, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), time.wallMs(), 1, 0, false, "")));
+                3,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(ScheduleTimes.every(HOUR))
+                        .sinceMs(time.wallMs())
+                        .build()));
         time.advance(2_000);
         assertThat(last().isUnderWay()).isTrue();
         assertThat(leader.state().findCheckpointRun(2)).isEmpty();
@@ -151,7 +168,13 @@ final class ScheduledCheckpointsTest {
     @ValueSource(longs = {-1_000 * HOUR, 1_000 * HOUR})
     void aWrongClockOnTheLeaderDeletesNoCheckpointEarlyAndKeepsNoneForLong(long errorMs) throws Exception {
         record(new ScheduleSet(
-                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 3 * HOUR, false, "")));
+                1,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(ScheduleTimes.every(HOUR))
+                        .sinceMs(1)
+                        .keepMs(3 * HOUR)
+                        .build()));
         leader.clock().onHeartbeat(new HostPort("127.0.0.1", 34801), OptionalLong.of(time.wallMs()));
         time.advance(2_000);
         long first = complete(true);
@@ -175,7 +198,12 @@ final class ScheduledCheckpointsTest {
     void aScheduleThatWasSetInTheFutureRunsAtItsInterval() throws Exception {
         long futureMs = time.wallMs() + 1_000 * HOUR;
         record(new ScheduleSet(
-                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), futureMs, 1, 0, false, "")));
+                1,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(ScheduleTimes.every(HOUR))
+                        .sinceMs(futureMs)
+                        .build()));
 
         time.advance(2_000);
         long first = complete(true);
@@ -229,7 +257,13 @@ final class ScheduledCheckpointsTest {
     void oneCheckpointPerPeriodIsFull() throws Exception {
         record(new FormatRaised(Schedule.FULL_SINCE));
         record(new ScheduleSet(
-                1, new Schedule("store", "/b", "/b", ScheduleTimes.every(HOUR), 1, 1, 0, false, "", 3 * HOUR)));
+                1,
+                new ScheduleBuilder()
+                        .provider("store")
+                        .times(ScheduleTimes.every(HOUR))
+                        .sinceMs(1)
+                        .fullEveryMs(3 * HOUR)
+                        .build()));
         time.advance(2_000);
         complete(true);
         int full = 0;

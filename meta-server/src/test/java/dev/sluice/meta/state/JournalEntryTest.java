@@ -82,16 +82,14 @@ class JournalEntryTest {
             new ClusterRecord.FormatRaised(6),
             new CheckpointRecord.ScheduleSet(
                     1001,
-                    new Schedule(
-                            "local",
-                            "backups",
-                            "/backups",
-                            ScheduleTimes.at(List.of(180), ZoneId.of("Europe/Berlin")),
-                            5300,
-                            24,
-                            1000,
-                            false,
-                            "")),
+                    new ScheduleBuilder()
+                            .root("backups")
+                            .place("/backups")
+                            .times(ScheduleTimes.at(List.of(180), ZoneId.of("Europe/Berlin")))
+                            .sinceMs(5300)
+                            .keep(24)
+                            .keepMs(1000)
+                            .build()),
             new CheckpointRecord.CheckpointStarted(
                     CheckpointRun.begun(1001, 5400, "local", "backups", "/backups/5400/users", "users", 5400)
                             .scheduled()),
@@ -120,17 +118,13 @@ class JournalEntryTest {
                             BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst"), 5900))),
             new CheckpointRecord.ScheduleSet(
                     1001,
-                    new Schedule(
-                            "local",
-                            "b",
-                            "/b",
-                            ScheduleTimes.at(List.of(180), ZoneId.of("UTC")),
-                            6000,
-                            24,
-                            0,
-                            false,
-                            "",
-                            7000)),
+                    new ScheduleBuilder()
+                            .root("b")
+                            .times(ScheduleTimes.at(List.of(180), ZoneId.of("UTC")))
+                            .sinceMs(6000)
+                            .keep(24)
+                            .fullEveryMs(7000)
+                            .build()),
             new PartitionRecord.PartitionsSuspended(
                     List.of(new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2)))),
             new CheckpointRecord.CheckpointStarted(

@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.bulkload.transfer.testing.DownloadOptionsBuilder;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
@@ -84,7 +85,14 @@ class CrashedDownloadTest {
                 path -> DiskSpaceReservations.of(files, path),
                 TransferThrottle.unlimited(clock),
                 clock,
-                new DownloadOptions(4096, 2, 2, 2, 0, 0, 0, false, 1000))) {
+                new DownloadOptionsBuilder()
+                        .windowBytes(4096)
+                        .piecesPerFile(2)
+                        .attemptsMax(2)
+                        .backoffMs(0)
+                        .backoffMsMax(0)
+                        .progressIntervalMs(1000)
+                        .build())) {
             DownloadOutcome outcome = downloader
                     .start(new PartitionSource(store, "p"), manifest, directory, progress -> {})
                     .outcome()

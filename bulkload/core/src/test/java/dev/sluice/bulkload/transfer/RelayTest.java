@@ -9,6 +9,8 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.bulkload.transfer.testing.DownloadOptionsBuilder;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
@@ -22,14 +24,18 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Members of a group stream a load's files from each other. */
 class RelayTest {
@@ -102,6 +108,25 @@ class RelayTest {
                 .isEqualTo(FILE_BYTES - two.progress().bytesRelayed());
     }
 
+    /** Each answer takes half the time limit, and only the tenth has bytes for this reader. */
+    @ParameterizedTest
+    @CsvSource({"10, true", "5, false"})
+    void progressOfThePredecessorResetsTheTimeLimit(int answersWithProgress, boolean isRelayed) throws Exception {
+        relayClock.stepMs = 0;
+        AtomicInteger answers = new AtomicInteger();
+        GroupRelay.Transport slow = (member, file, offset, lengthMax) -> {
+            relayClock.nowMs.addAndGet(PATIENCE_MS / 2);
+            int answer = answers.incrementAndGet();
+            ByteBuffer bytes = ByteBuffer.allocate(answer == 10 ? lengthMax : 0);
+            return new StagedCopy.Part(bytes, Math.min(answer, answersWithProgress), false, OptionalLong.empty());
+        };
+        GroupRelay relay = new GroupRelay(() -> new DownloadSource.Behind(first.self), slow, relayClock, PATIENCE_MS);
+
+        assertThat(relay.read(manifest.files().get(0), 0, 100, new StopSignal()).isPresent())
+                .isEqualTo(isRelayed);
+        assertThat(answers).hasValue(isRelayed ? 10 : answersWithProgress + 2);
+    }
+
     @Test
     void anUnresponsiveMemberOrUnknownSourceFallsBackToTheStore() throws Exception {
         second.place = new DownloadSource.Behind(NOBODY);
@@ -172,11 +197,7 @@ class RelayTest {
         private final TransferThrottle throttle = TransferThrottle.unlimited(new SystemClock());
         private final DiskSpaceReservations ledger = new DiskSpaceReservations("disk", () -> 1L << 40);
         private final Downloader downloader = new Downloader(
-                files,
-                path -> ledger,
-                throttle,
-                new SystemClock(),
-                new DownloadOptions(64 * 1024, 4, 2, 5, 1, 10, 0, false, 0));
+                files, path -> ledger, throttle, new SystemClock(), new DownloadOptionsBuilder().build());
         private volatile DownloadSource place = DownloadSource.STORE;
         private volatile @Nullable StagedCopy copy;
         private boolean flipsABit;

@@ -17,11 +17,11 @@ import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.transfer.Download;
-import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.DownloadOutcome;
 import dev.sluice.bulkload.transfer.Downloader;
 import dev.sluice.bulkload.transfer.StagingDirectory;
 import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.transfer.testing.DownloadOptionsBuilder;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
@@ -351,7 +351,12 @@ class S3BlockStoreServerTest {
                 path -> DiskSpaceReservations.of(files, path),
                 throttle,
                 new SystemClock(),
-                new DownloadOptions(1024 * 1024, 4, 2, 40, 50, 500, 0, false, 0))) {
+                new DownloadOptionsBuilder()
+                        .windowBytes(1024 * 1024)
+                        .attemptsMax(40)
+                        .backoffMs(50)
+                        .backoffMsMax(500)
+                        .build())) {
             Download download = downloader.start(new PartitionSource(store, "p"), manifest, staging, progress -> {});
             await().until(() -> download.progress().bytesDone() > 1024 * 1024);
             server.kill();
