@@ -84,6 +84,7 @@ class EngineCloseStressTest {
                     engine.history();
                     engine.generations();
                     engine.servingOrder();
+                    engine.servingPeriods();
                     engine.lastCompaction();
                     engine.durableDecree();
                 },
