@@ -71,6 +71,8 @@
     <palantir-format.version>2.103.0</palantir-format.version>
 
     <errorprone.checks>-XepExcludedPaths:.*/generated-sources/.* -Xep:DefaultLocale:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,org.junit.jupiter.api.io.TempDir</errorprone.checks>
+    <checkers>-Xplugin:ErrorProne ${errorprone.checks}</checkers>
+    <quick.unselected>true</quick.unselected>
     <test.support>${maven.multiModuleProjectDirectory}/test-support</test.support>
     <test.processes>2</test.processes>
     <!-- In tests, the optimizing compiler costs more CPU time than it saves. Turning it off shrinks the default code cache to 48 MB. -->
@@ -188,7 +190,7 @@
               <arg>--should-stop=ifError=FLOW</arg>
               <!-- Otherwise each string concatenation generates classes on first use, dozens at every startup. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-Xplugin:ErrorProne ${errorprone.checks}</arg>
+              <arg>${checkers}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -321,6 +323,50 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The test stages of `bin/sluice test` follow its build stage. They run the phase `package` only to find the jars. -->
+      <id>built</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.antrun.skip>true</maven.antrun.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <mdep.skip>true</mdep.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration><skipMain>true</skipMain><skip>true</skip></configuration>
+            </plugin>
+            <plugin>
+              <artifactId>maven-shade-plugin</artifactId>
+              <configuration><skip>true</skip></configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- `bin/sluice test` with the option "quick". Unchecked classes have their own directory, which no other build reads. -->
+      <id>quick</id>
+      <properties>
+        <checkers>-proc:none</checkers>
+        <enforcer.skip>true</enforcer.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <maven.test.skip>${quick.unselected}</maven.test.skip>
+        <surefire.includesFile>${project.build.directory}/tests.txt</surefire.includesFile>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+      <build><directory>${project.basedir}/target/quick</directory></build>
+    </profile>
+    <profile>
+      <!-- The profile `quick` compiles and runs the tests of only those modules for which bin/test.sh wrote a list. -->
+      <id>quick-selected</id>
+      <activation><file><exists>${basedir}/target/quick/tests.txt</exists></file></activation>
+      <properties><quick.unselected>false</quick.unselected></properties>
     </profile>
   </profiles>
 </project>

@@ -1,65 +1,7 @@
 # shellcheck shell=bash
 # The part of bin/sluice that only a checkout has: building, testing, benchmarks, plugins and packages. bin/sluice sources this file
-# and calls run_in_checkout. Check both with `shellcheck -x -a bin/sluice`.
+# and calls run_in_checkout. Check all scripts with `shellcheck -x -a bin/sluice`.
 # shellcheck disable=SC2154 # bin/sluice sets the variables
-
-# One test simulates machines with network namespaces, to create network partitions.
-prepare_machines() {
-  if ! command -v ip >/dev/null 2>&1 && can_install; then
-    (install_first_of iproute2) || true
-  fi
-  unshare --net ip link >/dev/null 2>&1 ||
-    say "NetworkPartitionTest will not run: it needs network namespaces, which require root and iproute2"
-}
-
-# One test checks the web page in a real browser.
-prepare_browser() {
-  [ -z "${CHROMIUM:-}" ] || return 0
-  if ! command -v chromium >/dev/null 2>&1 && can_install; then
-    (install_first_of chromium) || true
-  fi
-  command -v chromium >/dev/null 2>&1 || command -v google-chrome >/dev/null 2>&1 ||
-    say "WebPageTest will not run: it needs Chromium, on PATH or named by the variable CHROMIUM"
-}
-
-# The old-cluster test steps the clocks of real servers.
-prepare_clocks() {
-  if ! command -v faketime >/dev/null 2>&1 && can_install; then
-    (install_first_of faketime) || true
-  fi
-  command -v faketime >/dev/null 2>&1 || say "tests with stepped clocks will not run: they need faketime on PATH"
-}
-
-# One test compares the Parquet reader and writer with pyarrow.
-prepare_pyarrow() {
-  local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/pyarrow
-  if [ -z "${PYARROW_PYTHON:-}" ] && [ ! -x "$environment/bin/python" ] && command -v micromamba >/dev/null 2>&1; then
-    say "installing pyarrow in $environment"
-    micromamba create -q -y -p "$environment" -c conda-forge 'pyarrow-core>=21' libparquet >&2 || rm -rf "$environment"
-  fi
-  [ -n "${PYARROW_PYTHON:-}" ] || [ -x "$environment/bin/python" ] ||
-    say "PyarrowTest will not run: it needs micromamba, or a Python with pyarrow named by the variable PYARROW_PYTHON"
-}
-
-# One test checks the alert rules with promtool. Debian's package is only unpacked, because installing it would start a server.
-prepare_promtool() {
-  local directory=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/prometheus scratch
-  if [ -n "${PROMTOOL:-}" ] || command -v promtool >/dev/null 2>&1; then return; fi
-  if [ ! -x "$directory/usr/bin/promtool" ] && command -v apt-get >/dev/null 2>&1; then
-    say "unpacking promtool in $directory"
-    scratch=$(mktemp -d)
-    (
-      cd "$scratch" || exit
-      apt-get download -qq prometheus || { can_install && apt-get update -qq && apt-get download -qq prometheus; } || exit
-      # Debian 13 has a separate package.
-      apt-get download -qq promtool 2>/dev/null
-      mkdir -p "$directory"
-      for package in *.deb; do dpkg-deb --extract "$package" "$directory" || exit; done
-    ) >&2 || rm -rf "$directory"
-    rm -rf "$scratch"
-  fi
-  [ -x "$directory/usr/bin/promtool" ] || say "AlertsTest will not run: it needs promtool, on PATH or named by the variable PROMTOOL"
-}
 
 need_maven() {
   command -v mvn >/dev/null 2>&1 && return
@@ -71,90 +13,6 @@ maven() {
   need_java jdk
   need_maven
   (cd "$home" && JAVA_HOME=$(dirname "$(dirname "$java")") mvn -B "$@")
-}
-
-test_usage() {
-  cat <<'END'
-Usage: bin/sluice test [--long] [--explore[=SEED]] [--tries=FACTOR] [MAVEN ARGUMENTS]
-Builds Sluice and runs the short tests, with fixed seeds.
-  --long            run the long tests instead: real processes, S3, HDFS, Spark, earlier releases, long simulations
-  --explore[=SEED]  run randomized tests with new seeds; SEED repeats such a run
-  --tries=FACTOR    multiply the tries of every property test
-END
-}
-
-# Applies a `find` action to the XML reports of the tests of all modules.
-find_test_reports() {
-  local directory
-  for directory in "$home"/*/target/surefire-reports "$home"/bulkload/*/target/surefire-reports; do
-    [ ! -d "$directory" ] || find "$directory" -name 'TEST-*.xml' "$@"
-  done
-}
-
-# Lists the failed tests and prints the totals as the last line. Fails if Maven or a test failed, or if no test ran.
-summarize_tests() {
-  local maven_status=$1
-  # Captured output is in CDATA sections, where it may look like a report.
-  find_test_reports -exec cat {} + | LC_ALL=C awk -v maven_status="$maven_status" '
-    function attribute(name) {
-      match($0, " " name "=\"[^\"]*")
-      return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
-    }
-    !in_text && /^ *<testcase / { tests++; test = attribute("classname") "." attribute("name") }
-    !in_text && /^ *<(failure|error)[ >\/]/ { failed++; print "FAILED " test }
-    !in_text && /^ *<skipped[ >\/]/ { skipped++; print "SKIPPED " test }
-    { last = split($0, parts, /<!\[CDATA\[/); in_text = (in_text || last > 1) && !index(parts[last], "]]>") }
-    END {
-      if (maven_status != 0) print "sluice: the build failed before all tests had run, see above"
-      else if (tests == 0) print "sluice: no test ran; tests with the tag long need --long, the others run without it"
-      printf "%d passed, %d failed, %d skipped\n", tests - failed - skipped, failed, skipped
-      exit maven_status != 0 || failed > 0 || tests == 0
-    }'
-}
-
-run_tests() {
-  local argument long='' seed='' color=auto status=0 options=()
-  for argument in "$@"; do
-    case "$argument" in
-      -h | --help) test_usage && return ;;
-      --long) long=true ;;
-      --explore) seed=$((RANDOM * 30000 + RANDOM)) ;;
-      --explore=*)
-        seed=${argument#*=}
-        [[ $seed =~ ^(0|[1-9][0-9]{0,8})$ ]] || die "$argument: expected a seed from 0 to 999999999"
-        ;;
-      --tries | --tries=*)
-        [[ $argument =~ ^--tries=([1-9][0-9]{0,4})$ ]] || die "$argument: expected --tries=FACTOR, with a factor from 1 to 99999"
-        options+=("-Dsluice.tries.factor=${BASH_REMATCH[1]}")
-        ;;
-      *) options+=("$argument") ;;
-    esac
-  done
-  if [ -n "$long" ]; then
-    say "building and running the long tests"
-    prepare_machines
-    prepare_browser
-    prepare_clocks
-    prepare_pyarrow
-    prepare_promtool
-    options+=(-Dgroups=long)
-  else
-    say "building and running the short tests; 'bin/sluice test --long' runs the others"
-    # The format check takes a minute on a fresh checkout, so it runs with the long tests.
-    options+=(-DexcludedGroups=long -Dspotless.check.skip=true)
-  fi
-  if [ -n "$seed" ]; then
-    say "exploring new seeds; repeat this run with --explore=$seed"
-    options+=("-Dsluice.seeds.first=$seed")
-  fi
-  [ -t 1 ] || color=never
-  find_test_reports -delete
-  # A failed test does not stop the modules after it. The summary decides the exit code.
-  maven -Dstyle.color=$color -Dmaven.test.failure.ignore=true verify "${options[@]}" || status=$?
-  # Maven may leave an escape sequence without a line break.
-  echo
-  [ -z "$seed" ] || say "repeat this run with --explore=$seed"
-  summarize_tests "$status"
 }
 
 # True if a source is newer than the last build of that module, or if it was never built.
@@ -384,7 +242,11 @@ run_benchmark() {
 
 run_in_checkout() {
   case "$command" in
-    test) run_tests "${@:2}" ;;
+    test)
+      # shellcheck source=bin/test.sh
+      source "$home/bin/test.sh"
+      run_tests "${@:2}"
+      ;;
     benchmark) run_benchmark "${@:2}" ;;
     package) make_package "${@:2}" ;;
     plugin) install_plugin "${@:2}" ;;

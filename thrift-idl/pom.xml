@@ -34,7 +34,7 @@
             <arg>-Xlint:none</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne ${errorprone.checks} -XepDisableWarningsInGeneratedCode</arg>
+            <arg>${checkers}</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -12,7 +12,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * hook into the tests of every module, and jqwik finds it as a service.
  *
  * <p>The seed is {@code sluice.seed}, else {@code sluice.seeds.first}, else 0. A seed in the annotation takes precedence.
- * {@code sluice.tries.factor} multiplies the tries of every property.
+ * {@code sluice.tries.factor} multiplies the tries of every property, and a quick run has fewer: see {@link Effort}.
  */
 public final class SeededProperties implements AroundPropertyHook {
     private static final int JQWIK_DEFAULT_TRIES = 1_000;
@@ -31,7 +31,7 @@ public final class SeededProperties implements AroundPropertyHook {
         int tries = attributes.tries().orElse(JQWIK_DEFAULT_TRIES);
         // An @Example is a property with one try.
         if (tries > 1) {
-            attributes.setTries(Math.multiplyExact(tries, Integer.getInteger("sluice.tries.factor", 1)));
+            attributes.setTries(Math.multiplyExact(Effort.count(tries, tries), Integer.getInteger("sluice.tries.factor", 1)));
         }
         return property.execute();
     }

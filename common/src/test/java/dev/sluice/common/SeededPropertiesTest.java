@@ -2,6 +2,7 @@ package dev.sluice.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.testing.Effort;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.AfterProperty;
@@ -26,7 +27,7 @@ final class SeededPropertiesTest {
 
     @AfterProperty
     void checkTries() {
-        assertThat(tries).isEqualTo(TRIES * Integer.getInteger("sluice.tries.factor", 1));
+        assertThat(tries).isEqualTo(Effort.count(TRIES, TRIES) * Integer.getInteger("sluice.tries.factor", 1));
     }
 
     private static final class SeedCheck implements PerProperty.Lifecycle {

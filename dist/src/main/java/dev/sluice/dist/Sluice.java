@@ -40,7 +40,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "  plugin     Installs the HDFS block store: 'plugin hdfs [ARCHIVE]'.",
             "",
             "Only in a source checkout:",
-            "  test       Builds everything and runs all tests.",
+            "  test       Builds everything and runs tests; see test --help.",
             "  benchmark  Measures Sluice on this machine.",
             "  package    Builds the distribution packages (JVM not included)."
         },

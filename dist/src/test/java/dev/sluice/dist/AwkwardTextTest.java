@@ -26,10 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every path, name and value either works exactly or is refused with a reason, and no control character reaches a log or a terminal. */
+@Tag("long")
 final class AwkwardTextTest {
     private static final long SEED = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
     private static final int TIMEOUT_MS = 60_000;

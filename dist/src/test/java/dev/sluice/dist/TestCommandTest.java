@@ -52,7 +52,9 @@ class TestCommandTest {
         Files.copy(
                 Path.of("../bin/sluice"),
                 Files.createDirectories(home.resolve("bin")).resolve("sluice"));
-        Files.copy(Path.of("../bin/checkout.sh"), home.resolve("bin/checkout.sh"));
+        for (String file : List.of("bin/checkout.sh", "bin/test.sh", "bin/quick-tests.awk")) {
+            Files.copy(Path.of("..", file), home.resolve(file));
+        }
         Files.createFile(home.resolve("pom.xml"));
         // The launcher finds these programs, and so installs nothing.
         for (String program : List.of("ip", "unshare", "chromium", "faketime", "promtool")) {
@@ -106,6 +108,46 @@ class TestCommandTest {
     }
 
     @Test
+    void theSummaryHasEachStageWithItsTenSlowestClasses() throws Exception {
+        StringBuilder report = new StringBuilder();
+        for (int seconds = 1; seconds <= 12; seconds++) {
+            report.append("<testsuite name=\"a.Test" + seconds + "\" time=\"" + seconds + ".5\">\n" + PASSED);
+        }
+
+        Result result = run(report.toString(), 0, "--all");
+
+        assertThat(result.lines)
+                .filteredOn(line -> line.matches(".*: \\d+ min \\d+ s"))
+                .map(line -> line.substring(0, line.indexOf(':')))
+                .containsExactly("build", "short tests", "long tests");
+        assertThat(result.lines)
+                .filteredOn(line -> line.contains(" s  a.Test"))
+                .hasSize(20)
+                .startsWith("    12.5 s  a.Test12")
+                .endsWith("     3.5 s  a.Test3");
+        assertThat(result.lastLine()).isEqualTo("24 passed, 0 failed, 0 skipped");
+    }
+
+    @Test
+    void aQuickRunOmitsOtherModulesAndEveryTestThatReachesAServerOrProcess() throws Exception {
+        source("common", "a/PlainTest", "// no ProcessBuilder\nnew Helper();");
+        source("common", "a/Helper", "");
+        source("common", "a/ProcessTest", "new ProcessBuilder();");
+        source("common", "a/IndirectTest", "import dev.sluice.b.Outer;");
+        source("client", "b/Outer", "new Helper();");
+        source("client", "b/Helper", "new ReplicaServer(config);");
+        source("client", "b/OtherTest", "");
+
+        Result result = run(PASSED, 0, "--quick", "common/");
+
+        assertThat(result.mavenArguments()).containsSequence("-Pquick", "-pl", "common", "-am");
+        assertThat(home.resolve("common/target/quick/tests.txt")).hasContent("dev/sluice/a/PlainTest.java");
+        assertThat(home.resolve("client/target/quick/tests.txt")).doesNotExist();
+        assertThat(result.lastLine()).isEqualTo("1 passed, 0 failed, 0 skipped");
+        assertThat(run(PASSED, 0, "--quick", "comon").lastLine()).contains("expected the directory of a module");
+    }
+
+    @Test
     void aPackageRefusesTheDevelopmentCommands() throws Exception {
         Files.delete(home.resolve("bin/checkout.sh"));
         Files.delete(home.resolve("pom.xml"));
@@ -122,8 +164,13 @@ class TestCommandTest {
         Files.writeString(home.resolve("report"), report);
         script("mvn", """
                 echo "mvn $*"
-                mkdir -p common/target/surefire-reports
-                cp report common/target/surefire-reports/TEST-a.ATest.xml
+                case "$*" in
+                  *-DskipTests*) exit ;;
+                  *-Pquick*) reports=common/target/quick/surefire-reports ;;
+                  *) reports=common/target/surefire-reports ;;
+                esac
+                mkdir -p $reports
+                cp report $reports/TEST-a.ATest.xml
                 exit""" + " " + mavenCode);
         List<String> command = new ArrayList<>(List.of("bash", "bin/sluice", "test"));
         command.addAll(List.of(arguments));
@@ -138,6 +185,13 @@ class TestCommandTest {
         Process process = builder.start();
         String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
         return new Result(process.waitFor(), printed.lines().toList());
+    }
+
+    private void source(String module, String name, String code) throws IOException {
+        Path file = home.resolve(module + "/src/test/java/dev/sluice/" + name + ".java");
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, code + "\n");
+        Files.writeString(home.resolve(module + "/pom.xml"), "");
     }
 
     private void script(String name, String body) throws IOException {

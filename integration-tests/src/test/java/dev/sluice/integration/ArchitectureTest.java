@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -25,7 +26,7 @@ import java.util.Random;
 import java.util.Set;
 
 /** Enforces the allowed dependencies between modules and packages, and keeps the pure state machines free of side effects. */
-@AnalyzeClasses(packages = "dev.sluice", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.sluice", importOptions = ArchitectureTest.MainClasses.class)
 final class ArchitectureTest {
     private static final String[] PURE_CORES = {
         "dev.sluice.bulkload.load..",
@@ -290,5 +291,13 @@ final class ArchitectureTest {
                 return true;
             }
         };
+    }
+
+    /** ArchUnit's own option knows only target/test-classes, not the directory of a quick run. */
+    static final class MainClasses implements ImportOption {
+        @Override
+        public boolean includes(Location location) {
+            return !location.contains("/test-classes/");
+        }
     }
 }

@@ -25,10 +25,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real meta servers found a group of three, or replace it. */
+@Tag("long")
 class GroupFoundingTest {
     @TempDir
     private Path directory;

@@ -12,9 +12,11 @@ import dev.sluice.client.Row;
 import dev.sluice.common.command.JsonText;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class DailyTest {
     private static final int WRITTEN = DailyRows.FIRST_WRITTEN_VERSION;
 

@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class MonthTest {
     private static final MonthDay.Disk STEADY = new MonthDay.Disk(1_000, 10);
 

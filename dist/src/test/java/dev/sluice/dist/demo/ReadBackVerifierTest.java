@@ -15,10 +15,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the demo's verification detects wrong rows and missing rows. */
+@Tag("long")
 final class ReadBackVerifierTest {
     private static final int TIMEOUT_MS = 60_000;
 

@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ import picocli.CommandLine.ParseResult;
  * Runs the commands of the README and then of each guide against one onebox, and compares the output that they show. Commands that cannot
  * run there are parsed. Configuration examples are parsed too, and Java examples are compiled.
  */
+@Tag("long")
 final class GuidesTest {
     private static final int TIMEOUT_MS = 60_000;
 

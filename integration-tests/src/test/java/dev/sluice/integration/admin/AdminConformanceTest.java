@@ -16,12 +16,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the calls of {@code admin-conformance.txt} over the socket, in order, and compares every answer. */
 @Timeout(180)
+@Tag("long")
 class AdminConformanceTest {
     private static final String ARROW = "->";
 

@@ -32,12 +32,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests chained calls of the asynchronous admin client against a running cluster. */
 @Timeout(180)
+@Tag("long")
 class AsyncAdminTest {
     @TempDir
     private static Path directory;

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import picocli.CommandLine;
 
 /** Runs {@code sluice doctor} against a healthy cluster, and again after stopping a server. */
 @Timeout(120)
+@Tag("long")
 final class DoctorTest {
     @TempDir
     private Path directory;

@@ -18,11 +18,13 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Tests that every interface reports an app as unserved, with server and reason, when no disk has space for its replicas. */
+@Tag("long")
 class FullServersTest {
     @TempDir
     private Path directory;

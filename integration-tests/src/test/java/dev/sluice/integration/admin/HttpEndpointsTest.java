@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the HTTP endpoints that meta and replica servers serve on their RPC ports. */
 @Timeout(120)
+@Tag("long")
 class HttpEndpointsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String COMPACTION = "/meta/app/start_compaction";

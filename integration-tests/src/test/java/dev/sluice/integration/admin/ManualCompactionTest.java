@@ -27,12 +27,14 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests manual compaction of an app on a running cluster. */
 @Timeout(300)
+@Tag("long")
 class ManualCompactionTest {
     private static final int PARTITIONS = 2;
     private static final int REPLICAS = 3;

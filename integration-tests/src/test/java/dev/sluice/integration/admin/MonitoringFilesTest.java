@@ -28,12 +28,14 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the packaged alert rules and dashboard use only metrics that the servers export. */
 @Timeout(120)
+@Tag("long")
 class MonitoringFilesTest {
     private static final Path FILES =
             Path.of(System.getProperty("sluice.home", "..")).resolve("config/monitoring");

@@ -21,11 +21,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The shell's commands for racks and drains, against six replica servers in three racks. */
+@Tag("long")
 final class RacksTest {
     private static final int ROWS = 50;
 

@@ -29,12 +29,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every task code of the client protocol gets an answer, and which one is written in {@code rpc-catalogue.txt}. */
+@Tag("long")
 class RpcCatalogueTest {
     private static final Gpid NO_SUCH_PARTITION = new Gpid(77, 0);
 

@@ -19,10 +19,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses a dedicated cluster, because random requests that happen to be valid are executed. */
+@Tag("long")
 final class ProtocolFuzzTest {
     private static final int REPLICA_SERVERS = 3;
 

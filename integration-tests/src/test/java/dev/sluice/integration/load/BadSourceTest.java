@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.SstFileWriter;
 
 /** B.13: an invalid source is rejected with file, replica and reason, and none of its rows ever become visible. */
+@Tag("long")
 final class BadSourceTest {
     private static final String APP = "orders";
     private static final int PARTITIONS = 2;

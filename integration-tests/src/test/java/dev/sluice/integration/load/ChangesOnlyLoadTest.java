@@ -25,11 +25,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Plays several days of changes-only loads, and counts the bytes that the replicas download. */
+@Tag("long")
 class ChangesOnlyLoadTest {
     private static final String APP = "daily";
     private static final int ROWS = 2_000;

@@ -33,11 +33,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Tests the read guarantees of epochs on an in-process cluster. */
+@Tag("long")
 final class EpochTest {
     private static final int PARTITIONS = 4;
     private static final int KEYS = 40;

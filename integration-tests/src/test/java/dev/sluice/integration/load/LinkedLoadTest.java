@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests loads from the replicas' own file system, where they can hard-link the set's files. */
+@Tag("long")
 class LinkedLoadTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 500;

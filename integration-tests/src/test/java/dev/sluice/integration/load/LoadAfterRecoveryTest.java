@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests loads after the meta group is lost and rebuilt while the replica servers, which remember its loads and terms, keep running. */
+@Tag("long")
 final class LoadAfterRecoveryTest {
     private static final int PARTITIONS = 2;
 

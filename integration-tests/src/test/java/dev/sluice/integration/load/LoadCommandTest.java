@@ -40,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,7 @@ import picocli.CommandLine;
 
 /** Runs {@code sluice load} as a scheduler would, and reads the result with the client. */
 @Timeout(120)
+@Tag("long")
 class LoadCommandTest {
     private static final AtomicInteger APPS = new AtomicInteger();
 

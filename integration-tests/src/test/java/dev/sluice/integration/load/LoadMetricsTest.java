@@ -8,12 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the load metrics that servers export to Prometheus. */
 @Timeout(180)
+@Tag("long")
 class LoadMetricsTest {
     private static final int PARTITIONS = 2;
 

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A new meta leader gives its known replica servers time to register before it refuses a request for lack of them. */
+@Tag("long")
 final class NewMetaLeaderTest {
     private static final int LATE_SERVER = 2;
 

@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The size guard and holds, through the shell: a load that is rejected or held changes nothing that clients read. */
+@Tag("long")
 final class PublishGateTest {
     private static final String MIN_SIZE = "bulk_load.min_size_percent";
     private static final long LONG_AGO = 1_500_000_000;

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests relay loads, in which members download from each other so that the store is read only once. */
+@Tag("long")
 class RelayLoadTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 20_000;

@@ -9,11 +9,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests loads of sets with more files than the engine should ingest at once. */
+@Tag("long")
 class RepackedLoadTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 10_000;

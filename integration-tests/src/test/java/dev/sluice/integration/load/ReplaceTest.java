@@ -41,11 +41,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** B.19: loads of mode replace, and their rollback. */
+@Tag("long")
 final class ReplaceTest {
     private static final int PARTITIONS = 4;
     private static final int ROWS = 2_000;

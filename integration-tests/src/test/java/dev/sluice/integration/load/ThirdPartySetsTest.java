@@ -19,10 +19,12 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests loads of third-party, signed and partly replaced file sets. */
+@Tag("long")
 class ThirdPartySetsTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 12;

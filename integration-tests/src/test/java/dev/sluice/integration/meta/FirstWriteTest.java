@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that an advertised primary already accepts writes, even from a client that never retries. */
+@Tag("long")
 final class FirstWriteTest {
     private static final int REPLICAS = 3;
     private static final int PARTITIONS = 16;

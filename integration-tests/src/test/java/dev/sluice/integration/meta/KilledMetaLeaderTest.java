@@ -27,6 +27,7 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.process.FastStartupJvmOptions;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 final class KilledMetaLeaderTest {
     private static final Logger LOG = LoggerFactory.getLogger(KilledMetaLeaderTest.class);
-    private static final int ROUNDS = Integer.getInteger("sluice.leader.rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("sluice.leader.rounds", Effort.count(2, 3));
     private static final int CHANGES_PER_ROUND = 10;
     private static final String APP = "orders";
     private static final String ENV = "business.info";

@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code sluice onebox} as a process: its ready line, shutdown on SIGTERM, and data after a restart. */
 @Timeout(120)
+@Tag("long")
 final class OneboxCommandTest {
     @TempDir
     private Path directory;

@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Opens and uses the data that a stopped or killed cluster of each format version left behind. {@code released/make} generates the data,
  * and {@code StoredData} there defines its apps.
  */
+@Tag("long")
 final class StoredDataTest {
     /** The stored data contains this address, which no other test uses. */
     static final String HOST = "127.0.83.1";
@@ -92,7 +93,6 @@ final class StoredDataTest {
         openAndUse(format, end);
     }
 
-    @Tag("long")
     @ParameterizedTest(name = "format {0}, {1}")
     @MethodSource("olderArchives")
     void olderFormatsOpenCompletely(int format, String end) throws Exception {

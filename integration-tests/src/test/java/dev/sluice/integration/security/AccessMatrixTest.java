@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 /** Runs every shell command and HTTP route as every kind of user, on the app of some of them and on another. */
 @Timeout(120)
+@Tag("long")
 class AccessMatrixTest {
     private static final String OWN = "ours";
     private static final String OTHER = "theirs";

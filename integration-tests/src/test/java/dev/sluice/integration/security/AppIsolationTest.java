@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The users of one app must not reach the files, rows or holds of another. Carl administers {@code ours}, and Dora {@code theirs}. */
 @Timeout(120)
+@Tag("long")
 class AppIsolationTest {
     @TempDir
     private static Path clusterDirectory;

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import picocli.CommandLine;
 
 /** Restarts a cluster that ran with IP addresses under a host name, with a certificate that has only that name. */
 @Timeout(180)
+@Tag("long")
 class HostNameClusterTest {
     private static final ClientOptions PATIENT =
             ClientOptions.DEFAULTS.withAdminTimeoutMs(60_000).withTimeoutMs(60_000);

@@ -22,12 +22,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the web page offers each user exactly the buttons that work for that user. */
 @Timeout(120)
+@Tag("long")
 class WebPageAccessTest {
     private static final List<String> APPS = List.of("orders", "users");
 

@@ -13,6 +13,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.integration.simulation.RunState.Kind;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(QuietServers.class)
 final class AdminOperationsTest {
     private static final long FIRST_SEED = Long.getLong("sluice.seeds.first", 0);
-    private static final int SEEDS = Integer.getInteger("sluice.seeds", 1);
+    private static final int SEEDS = Effort.seeds(1, 4);
 
     @ParameterizedTest
     @EnumSource

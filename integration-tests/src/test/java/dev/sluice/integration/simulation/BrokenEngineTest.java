@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.simulation.FaultyEngineFactory.BugKind;
 import dev.sluice.integration.simulation.FaultyEngineFactory.BugTracker;
 import dev.sluice.replica.engine.EngineFactory;
+import dev.sluice.testing.Effort;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 final class BrokenEngineTest {
     private static final int SEEDS_MAX = 200;
-    private static final int SLIPS = 3;
+    private static final int SLIPS = Effort.count(1, 3);
     private static final long FAULTY_MS = 6_000;
 
     @ParameterizedTest

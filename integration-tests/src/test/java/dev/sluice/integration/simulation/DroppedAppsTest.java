@@ -1,6 +1,7 @@
 package dev.sluice.integration.simulation;
 
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.testing.Effort;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,7 +21,7 @@ final class DroppedAppsTest {
     }
 
     static LongStream manySeeds() {
-        return LongStream.range(0, Integer.getInteger("sluice.seeds", 40));
+        return LongStream.range(0, Effort.seeds(15, 200));
     }
 
     @ParameterizedTest

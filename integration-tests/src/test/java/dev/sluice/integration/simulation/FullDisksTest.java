@@ -2,8 +2,10 @@ package dev.sluice.integration.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.testing.Effort;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -14,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>B.1, B.2.
  */
 @ExtendWith(QuietServers.class)
+@Tag("long")
 final class FullDisksTest {
     private static final int SEEDS = 25;
 
@@ -27,7 +30,7 @@ final class FullDisksTest {
     /** Simulates file systems that are remounted read-only after an error. */
     @Test
     void serviceResumesAfterAllDisksWereReadOnly() {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed = 0; seed < Effort.seeds(8, 100); seed++) {
             new Simulation(seed).runOnReadOnlyDisks();
         }
     }

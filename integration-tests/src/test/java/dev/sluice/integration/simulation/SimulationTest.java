@@ -2,6 +2,7 @@ package dev.sluice.integration.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -26,8 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(QuietServers.class)
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
-    private static final int SEEDS = Integer.getInteger("sluice.seeds", 1_000);
-    private static final int SHORT_SEEDS = 30;
+    private static final int SEEDS = Effort.seeds(100, 2_000);
+    private static final int SHORT_SEEDS = 10;
+    /** Fewer seeds would miss a rare event by chance. The soak run has enough. */
+    private static final int COVERAGE_SEEDS_MIN = 1_000;
     /** Shorter runs finish before the optimizing compiler pays off. */
     private static final int OPTIMIZED_SEEDS_MIN = 500;
 
@@ -93,7 +96,7 @@ final class SimulationTest {
                 TimeUnit.NANOSECONDS.toMicros(cpuNanos.get()) / 1000.0 / seeds,
                 counts);
         assertThat(failures).as(String.join(System.lineSeparator(), failures)).isEmpty();
-        if (seeds >= 100) {
+        if (seeds >= COVERAGE_SEEDS_MIN) {
             requireCoverage(counts, seeds);
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +53,7 @@ final class BehindFilterTest {
     @ValueSource(ints = {0, 500, 2 * KEYS})
     void dailyLoadsMatchAPlainMap(int writesAfterThePreparation) {
         try (Engine engine = open()) {
-            for (int day = 1; day <= 3; day++) {
+            for (int day = 1; day <= Effort.count(3, 10); day++) {
                 write(engine, KEYS / 8);
                 engine.compact(Engine.ANY_LEVEL, true);
                 write(engine, KEYS / 16);

@@ -12,6 +12,7 @@ import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.mutation.Change.Rows;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,9 +44,7 @@ final class NewerDataTest {
     static LongStream seeds() {
         Long one = Long.getLong("sluice.seed");
         long first = Long.getLong("sluice.seeds.first", 0);
-        return one == null
-                ? LongStream.range(first, first + Integer.getInteger("sluice.seeds", 36))
-                : LongStream.of(one);
+        return one == null ? LongStream.range(first, first + Effort.seeds(24, 500)) : LongStream.of(one);
     }
 
     @ParameterizedTest

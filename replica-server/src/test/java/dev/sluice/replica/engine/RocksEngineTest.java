@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -190,6 +191,7 @@ final class RocksEngineTest extends EngineContract {
 
     /** In that case RocksDB reports the key as found, with an empty value. */
     @Test
+    @Tag("long")
     void aRowIsNotTakenForEmptyWhenTheIndexOfItsFileHasLeftMemory() {
         Map<String, String> many = new TreeMap<>();
         for (int i = 0; i < 200_000; i++) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.testing.Effort;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
@@ -27,7 +28,7 @@ final class TombstoneCursorTest {
 
     static LongStream seeds() {
         long first = Long.getLong("sluice.seeds.first", 0);
-        return LongStream.range(first, first + Integer.getInteger("sluice.seeds", 12));
+        return LongStream.range(first, first + Effort.seeds(12, 100));
     }
 
     @ParameterizedTest

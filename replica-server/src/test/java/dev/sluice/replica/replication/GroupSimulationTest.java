@@ -2,6 +2,7 @@ package dev.sluice.replica.replication;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.sluice.testing.Effort;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,6 @@ class GroupSimulationTest {
     static LongStream seeds() {
         Long one = Long.getLong("sluice.seed");
         long first = Long.getLong("sluice.seeds.first", 0);
-        return one == null ? LongStream.range(first, first + Long.getLong("sluice.seeds", 100)) : LongStream.of(one);
+        return one == null ? LongStream.range(first, first + Effort.seeds(50, 500)) : LongStream.of(one);
     }
 }

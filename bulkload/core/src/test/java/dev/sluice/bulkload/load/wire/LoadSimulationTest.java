@@ -27,6 +27,7 @@ import dev.sluice.bulkload.load.member.ReplicaLoadView;
 import dev.sluice.bulkload.load.member.StagingInProgress;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.internal.LoadDirective;
 import dev.sluice.wire.internal.LoadGoal;
@@ -58,7 +59,7 @@ final class LoadSimulationTest {
     static LongStream seeds() {
         Long one = Long.getLong("sluice.seed");
         long first = Long.getLong("sluice.seeds.first", 0);
-        return one != null ? LongStream.of(one) : LongStream.rangeClosed(first + 1, first + 400);
+        return one != null ? LongStream.of(one) : LongStream.rangeClosed(first + 1, first + Effort.seeds(150, 2_000));
     }
 
     @ParameterizedTest

@@ -1,0 +1,221 @@
+# shellcheck shell=bash
+# `bin/sluice test`. bin/checkout.sh sources this file and calls run_tests.
+# shellcheck disable=SC2154 # bin/sluice sets the variables
+
+# One test simulates machines with network namespaces, to create network partitions.
+prepare_machines() {
+  if ! command -v ip >/dev/null 2>&1 && can_install; then
+    (install_first_of iproute2) || true
+  fi
+  unshare --net ip link >/dev/null 2>&1 ||
+    say "NetworkPartitionTest will not run: it needs network namespaces, which require root and iproute2"
+}
+
+# One test checks the web page in a real browser.
+prepare_browser() {
+  [ -z "${CHROMIUM:-}" ] || return 0
+  if ! command -v chromium >/dev/null 2>&1 && can_install; then
+    (install_first_of chromium) || true
+  fi
+  command -v chromium >/dev/null 2>&1 || command -v google-chrome >/dev/null 2>&1 ||
+    say "WebPageTest will not run: it needs Chromium, on PATH or named by the variable CHROMIUM"
+}
+
+# The old-cluster test steps the clocks of real servers.
+prepare_clocks() {
+  if ! command -v faketime >/dev/null 2>&1 && can_install; then
+    (install_first_of faketime) || true
+  fi
+  command -v faketime >/dev/null 2>&1 || say "tests with stepped clocks will not run: they need faketime on PATH"
+}
+
+# One test compares the Parquet reader and writer with pyarrow.
+prepare_pyarrow() {
+  local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/pyarrow
+  if [ -z "${PYARROW_PYTHON:-}" ] && [ ! -x "$environment/bin/python" ] && command -v micromamba >/dev/null 2>&1; then
+    say "installing pyarrow in $environment"
+    micromamba create -q -y -p "$environment" -c conda-forge 'pyarrow-core>=21' libparquet >&2 || rm -rf "$environment"
+  fi
+  [ -n "${PYARROW_PYTHON:-}" ] || [ -x "$environment/bin/python" ] ||
+    say "PyarrowTest will not run: it needs micromamba, or a Python with pyarrow named by the variable PYARROW_PYTHON"
+}
+
+# One test checks the alert rules with promtool. Debian's package is only unpacked, because installing it would start a server.
+prepare_promtool() {
+  local directory=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/prometheus scratch
+  if [ -n "${PROMTOOL:-}" ] || command -v promtool >/dev/null 2>&1; then return; fi
+  if [ ! -x "$directory/usr/bin/promtool" ] && command -v apt-get >/dev/null 2>&1; then
+    say "unpacking promtool in $directory"
+    scratch=$(mktemp -d)
+    (
+      cd "$scratch" || exit
+      apt-get download -qq prometheus || { can_install && apt-get update -qq && apt-get download -qq prometheus; } || exit
+      # Debian 13 has a separate package.
+      apt-get download -qq promtool 2>/dev/null
+      mkdir -p "$directory"
+      for package in *.deb; do dpkg-deb --extract "$package" "$directory" || exit; done
+    ) >&2 || rm -rf "$directory"
+    rm -rf "$scratch"
+  fi
+  [ -x "$directory/usr/bin/promtool" ] || say "AlertsTest will not run: it needs promtool, on PATH or named by the variable PROMTOOL"
+}
+
+test_usage() {
+  cat <<'END'
+Usage: bin/sluice test [--quick [MODULE] | --long | --all | --soak] [--explore[=SEED]] [--tries=FACTOR] [MAVEN ARGUMENTS]
+Builds Sluice with all checkers and runs the short tests, with fixed seeds.
+  --quick [MODULE]  compile what changed, without the checkers; run the tests that start no server or process, with few seeds
+  --long            run the long tests instead: most clusters, real processes, S3, HDFS, Spark, earlier releases
+  --all             run the short tests and then the long tests, as CI does
+  --soak            like --all, with many more seeds and rounds
+  --explore[=SEED]  run randomized tests with new seeds; SEED repeats such a run
+  --tries=FACTOR    multiply the tries of every property test
+END
+}
+
+# Applies a `find` action to the XML reports of the tests of all modules.
+find_test_reports() {
+  local directory
+  for directory in "$home"/{*,bulkload/*}/"$target"/surefire-reports; do
+    [ ! -d "$directory" ] || find "$directory" -name 'TEST-*.xml' "$@"
+  done
+}
+
+# Prints a line for each test, starting with RAN, FAILED or SKIPPED, and "CLASS seconds name" for each class.
+read_test_reports() {
+  # Captured output is in CDATA sections, where it may look like a report.
+  find_test_reports -exec cat {} + | LC_ALL=C awk '
+    function attribute(name) {
+      match($0, " " name "=\"[^\"]*")
+      return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
+    }
+    !in_text && /<testsuite / { seconds = attribute("time"); gsub(/,/, "", seconds); print "CLASS", seconds, attribute("name") }
+    !in_text && /^ *<testcase / { print "RAN"; test = attribute("classname") "." attribute("name") }
+    !in_text && /^ *<(failure|error)[ >\/]/ { print "FAILED " test }
+    !in_text && /^ *<skipped[ >\/]/ { print "SKIPPED " test }
+    { last = split($0, parts, /<!\[CDATA\[/); in_text = (in_text || last > 1) && !index(parts[last], "]]>") }'
+}
+
+# Runs Maven as the named stage, unless an earlier stage broke. Adds to $results and $durations, and sets $status.
+run_stage() {
+  local name=$1 start=$SECONDS color=auto seconds reports
+  shift
+  [ "$status" = 0 ] || return 0
+  say "stage: $name"
+  [ -t 1 ] || color=never
+  find_test_reports -delete
+  # A failed test does not stop the modules after it. The summary decides the exit code.
+  maven -Dstyle.color=$color -Dmaven.test.failure.ignore=true "$@" ${options[@]+"${options[@]}"} || status=$?
+  # Maven may leave an escape sequence without a line break.
+  echo
+  seconds=$((SECONDS - start))
+  reports=$(read_test_reports)
+  results+=$reports$'\n'
+  durations+=$(
+    echo "$name: $((seconds / 60)) min $((seconds % 60)) s"
+    LC_ALL=C sort -k2,2nr <<<"$reports" | LC_ALL=C awk '$1 == "CLASS" && ++classes <= 10 { printf "%8.1f s  %s\n", $2, $3 }'
+  )$'\n'
+}
+
+# Lists the stages and the failed tests, and prints the totals as the last line. Fails if Maven or a test failed, or if no test ran.
+summarize_tests() {
+  printf %s "$durations"
+  LC_ALL=C awk -v maven_status="$status" '
+    $1 == "RAN" { tests++ }
+    $1 == "FAILED" { failed++; print }
+    $1 == "SKIPPED" { skipped++; print }
+    END {
+      if (maven_status != 0) print "sluice: the build failed before all tests had run, see above"
+      else if (tests == 0) print "sluice: no test ran; --all runs a test whatever its tag, and --quick none that starts a server or process"
+      printf "%d passed, %d failed, %d skipped\n", tests - failed - skipped, failed, skipped
+      exit maven_status != 0 || failed > 0 || tests == 0
+    }' <<<"$results"
+}
+
+# Maven loads the checkers anew for each compilation, so the optimizing compiler would keep a core busy without gain.
+compiling_jvm='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC'
+# Without the second option, two modules that download the same artifact share a partial file.
+parallel_modules=(-T1C -Daether.connector.resumeDownloads=false)
+
+# Writes target/quick/tests.txt for one module, or for all. The profile `quick` runs the tests that these files list.
+list_quick_tests() (
+  cd "$home" || exit
+  rm -f {*,bulkload/*}/target/quick/tests.txt
+  find -- */ -name target -prune -o -path '*/src/*/java/*.java' -print | LC_ALL=C awk -f bin/quick-tests.awk | while read -r path; do
+    directory=${path%%/src/*}
+    [[ -z $1 || $directory/ == "$1"/* ]] || continue
+    [ -d "$directory/target/quick" ] || mkdir -p "$directory/target/quick"
+    echo "${path#*/src/test/java/}" >>"$directory/target/quick/tests.txt"
+  done
+)
+
+run_quick_tests() {
+  local list modules=''
+  list_quick_tests "$1"
+  for list in "$home"/{*,bulkload/*}/target/quick/tests.txt; do
+    list=${list#"$home"/}
+    [ ! -f "$home/$list" ] || modules+=,${list%/target/*}
+  done
+  [ -n "$modules" ] || die "--quick $1: the module has no test that runs without a server or process; run bin/sluice test -pl $1 -am"
+  MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage 'quick tests' -Pquick -pl "${modules#,}" -am test -DexcludedGroups=long -Dsluice.effort=quick
+}
+
+# Builds once with all checkers, and then runs the stages of the given mode on that build.
+run_checked_tests() {
+  # The format check takes a minute on a fresh checkout, so it runs with the long tests.
+  local skip_format=true
+  if [ "$1" != --short ]; then
+    skip_format=false
+    prepare_machines
+    prepare_browser
+    prepare_clocks
+    prepare_pyarrow
+    prepare_promtool
+  fi
+  [ "$1" != --soak ] || options+=(-Dsluice.effort=soak)
+  MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage build "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format
+  [ "$1" = --long ] || run_stage 'short tests' -Pbuilt package -DexcludedGroups=long
+  [ "$1" = --short ] || run_stage 'long tests' -Pbuilt package -Dgroups=long
+}
+
+run_tests() {
+  local mode=--short module='' seed='' target=target status=0 results='' durations='' options=()
+  while [ $# -gt 0 ]; do
+    case "$1" in
+      -h | --help) test_usage && return ;;
+      --quick | --long | --all | --soak)
+        [ "$mode" = --short ] || die "$mode and $1: give only one of --quick, --long, --all and --soak"
+        mode=$1
+        if [[ $1 == --quick && ${2:--} != -* ]]; then
+          shift
+          module=${1%/}
+          module=${module#./}
+          [ -f "$home/$module/pom.xml" ] || die "--quick $1: expected the directory of a module, such as replica-server or bulkload/core"
+        fi
+        ;;
+      --explore) seed=$((RANDOM * 30000 + RANDOM)) ;;
+      --explore=*)
+        seed=${1#*=}
+        [[ $seed =~ ^(0|[1-9][0-9]{0,8})$ ]] || die "$1: expected a seed from 0 to 999999999"
+        ;;
+      --tries | --tries=*)
+        [[ $1 =~ ^--tries=([1-9][0-9]{0,4})$ ]] || die "$1: expected --tries=FACTOR, with a factor from 1 to 99999"
+        options+=("-Dsluice.tries.factor=${BASH_REMATCH[1]}")
+        ;;
+      *) options+=("$1") ;;
+    esac
+    shift
+  done
+  if [ -n "$seed" ]; then
+    say "exploring new seeds; repeat this run with --explore=$seed"
+    options+=("-Dsluice.seeds.first=$seed")
+  fi
+  if [ "$mode" = --quick ]; then
+    target=target/quick
+    run_quick_tests "$module"
+  else
+    run_checked_tests "$mode"
+  fi
+  [ -z "$seed" ] || say "repeat this run with --explore=$seed"
+  summarize_tests
+}

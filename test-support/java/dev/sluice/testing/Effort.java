@@ -1,0 +1,30 @@
+package dev.sluice.testing;
+
+import java.util.Locale;
+
+/** How many seeds, rounds and tries the tests run. {@code bin/sluice test} sets the property {@code sluice.effort}. */
+public enum Effort {
+    QUICK,
+    NORMAL,
+    SOAK;
+
+    private static final int QUICK_DIVISOR = 10;
+
+    public static Effort current() {
+        return valueOf(System.getProperty("sluice.effort", "normal").toUpperCase(Locale.ROOT));
+    }
+
+    /** The number of seeds to run, unless {@code sluice.seeds} sets it. */
+    public static int seeds(int normal, int soak) {
+        return Integer.getInteger("sluice.seeds", count(normal, soak));
+    }
+
+    /** A quick run gets a tenth of the normal count, rounded up. */
+    public static int count(int normal, int soak) {
+        return switch (current()) {
+            case QUICK -> (normal + QUICK_DIVISOR - 1) / QUICK_DIVISOR;
+            case NORMAL -> normal;
+            case SOAK -> soak;
+        };
+    }
+}
