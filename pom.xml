@@ -88,6 +88,7 @@
       <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-hdfs</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId><version>${project.version}</version></dependency>
@@ -97,6 +98,7 @@
       <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
 

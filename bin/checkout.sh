@@ -196,7 +196,7 @@ make_repository() {
   need_java jdk
   need_maven
   say "building the Maven artifacts …"
-  quiet_maven -Dspotless.check.skip=true -Dmaven.test.skip=true -pl client,bulkload/core,bulkload/spark -am package
+  quiet_maven -Dspotless.check.skip=true -Dmaven.test.skip=true -pl client,bulkload/filesets,bulkload/spark -am package
   "$home/dist/src/maven/repository" "$home" "$(dirname "$(dirname "$java")")" "$home/dist/target/maven"
 }
 

@@ -13,6 +13,8 @@
 
   <modules>
     <module>core</module>
+    <module>formats</module>
+    <module>filesets</module>
     <module>s3</module>
     <module>hdfs</module>
     <module>parquet</module>

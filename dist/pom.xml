@@ -16,6 +16,7 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

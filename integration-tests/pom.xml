@@ -17,10 +17,13 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-s3</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-hdfs</artifactId><scope>test</scope></dependency>
+    <!-- Only for the build order: ExampleProjectTest reads its jar. -->
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-filesets</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope></dependency>
     <!-- Only for the build order: the Spark jobs run in separate processes. -->
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-spark</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>

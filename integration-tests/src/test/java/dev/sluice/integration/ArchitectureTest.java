@@ -93,6 +93,14 @@ final class ArchitectureTest {
                     ours("dev.sluice.wire", "dev.sluice.common", "dev.sluice.bulkload", "dev.sluice.replica"));
 
     @ArchTest
+    static final ArchRule SERVERS_KNOW_NO_INPUT_OR_EXPORT_FORMAT = noClasses()
+            .that()
+            .resideInAnyPackage("dev.sluice.meta..", "dev.sluice.replica..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("dev.sluice.bulkload.input..", "dev.sluice.bulkload.export..");
+
+    @ArchTest
     static final ArchRule THE_CLIENT_KNOWS_NO_SERVER = noClasses()
             .that()
             .resideInAPackage("dev.sluice.client..")
@@ -157,7 +165,7 @@ final class ArchitectureTest {
             .layer("build")
             .definedBy("dev.sluice.bulkload.build")
             .layer("input")
-            .definedBy("dev.sluice.bulkload.input")
+            .definedBy("dev.sluice.bulkload.input..")
             .layer("write")
             .definedBy("dev.sluice.bulkload.write")
             .layer("copy")
@@ -173,7 +181,7 @@ final class ArchitectureTest {
             .whereLayer("input")
             .mayOnlyAccessLayers("build")
             .whereLayer("write")
-            .mayOnlyAccessLayers("build", "input")
+            .mayOnlyAccessLayers("build")
             .whereLayer("copy")
             .mayOnlyAccessLayers("build", "write")
             .whereLayer("checkpoint")

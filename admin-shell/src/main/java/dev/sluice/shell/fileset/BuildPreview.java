@@ -2,9 +2,9 @@ package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowExpiry;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.export.Utf8;
-import dev.sluice.bulkload.input.Ttl;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.SystemClock;
@@ -36,7 +36,7 @@ final class BuildPreview {
                     break;
                 }
                 FileSetBuilder.requireHashKey(row, rows.line());
-                int expiry = Ttl.expireTs(rows.line(), row, nowWallMs);
+                int expiry = RowExpiry.expireTs(rows.line(), row, nowWallMs);
                 table.add(
                         rows.line(),
                         cell(row.hashKey()),

@@ -120,7 +120,7 @@ final class ExampleProjectTest {
     @Test
     void noPublishedClassRefersToTheNettyOfTheApplication() throws IOException {
         Pattern unshaded = Pattern.compile("(?<!shaded/)io/netty/");
-        for (Path path : List.of(packedClient(), packed("bulkload/core", "sluice-filesets-"))) {
+        for (Path path : List.of(packedClient(), packed("bulkload/filesets", "sluice-filesets-"))) {
             try (JarFile jar = new JarFile(path.toFile())) {
                 for (JarEntry entry : Collections.list(jar.entries())) {
                     if (entry.getName().endsWith(".class") && !entry.getName().contains("/shaded/")) {
@@ -153,7 +153,7 @@ final class ExampleProjectTest {
     @Test
     void noShippedJarContainsATestDouble() throws IOException {
         List<Path> jars = new ArrayList<>();
-        for (String directory : List.of("dist/target/lib", "bulkload/core/target", "client/target")) {
+        for (String directory : List.of("dist/target/lib", "bulkload/filesets/target", "client/target")) {
             try (Stream<Path> files = Files.list(PROJECT.resolve(directory))) {
                 files.filter(file -> file.toString().matches(".*(/lib/|/sluice-)[^/]*\\.jar"))
                         .forEach(jars::add);

@@ -2,6 +2,7 @@ package dev.sluice.integration.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
@@ -16,6 +17,7 @@ import java.lang.reflect.Modifier;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -38,12 +40,12 @@ final class JavaApiTest {
                     "dev\\.sluice\\.(client|common|wire|wire\\.(admin|bulkload|data)|bulkload\\.(build|fileset|store|sst|work))\\.[^.]+")
             .asMatchPredicate();
 
-    /** The modules that programs depend on, and a class of each. */
-    private static final Map<String, Class<?>> MODULES = Map.of(
-            "client", SluiceClient.class,
-            "common", ErrorCode.class,
-            "thrift-idl", Blob.class,
-            "bulkload-core", FileSetBuilder.class);
+    /** The released modules that programs depend on, and a class of each module that now holds their types. */
+    private static final Map<String, List<Class<?>>> MODULES = Map.of(
+            "client", List.of(SluiceClient.class),
+            "common", List.of(ErrorCode.class),
+            "thrift-idl", List.of(Blob.class),
+            "bulkload-core", List.of(FileSetBuilder.class, RowReaders.class));
 
     @TempDir
     private Path directory;
@@ -53,12 +55,12 @@ final class JavaApiTest {
     void noClassOrMemberThatProgramsUseIsGone(Release release) throws Exception {
         List<Path> jars = release.jars();
         ApiList api = ApiList.read();
-        for (Map.Entry<String, Class<?>> module : MODULES.entrySet()) {
+        for (Map.Entry<String, List<Class<?>>> module : MODULES.entrySet()) {
             Path released = jars.stream()
                     .filter(jar -> jar.getFileName().toString().matches(module.getKey() + "-\\d.*"))
                     .findFirst()
                     .orElseThrow(() -> new AssertionError("no jar of " + module.getKey() + " in " + jars));
-            List<JApiClass> classes = compare(released, jarOf(module.getValue())).stream()
+            List<JApiClass> classes = compare(released, module.getValue()).stream()
                     .filter(JavaApiTest::wasPublic)
                     .filter(each -> isApi(each.getFullyQualifiedName(), release, api))
                     .toList();
@@ -88,11 +90,14 @@ final class JavaApiTest {
         return !name.contains("$") && !api.contains(name);
     }
 
-    private static List<JApiClass> compare(Path before, Path now) {
+    private List<JApiClass> compare(Path before, List<Class<?>> members) throws IOException, URISyntaxException {
+        List<JApiCmpArchive> now = new ArrayList<>();
+        for (Class<?> member : members) {
+            now.add(new JApiCmpArchive(jarOf(member).toFile(), "now"));
+        }
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
-        return new JarArchiveComparator(options)
-                .compare(new JApiCmpArchive(before.toFile(), "before"), new JApiCmpArchive(now.toFile(), "now"));
+        return new JarArchiveComparator(options).compare(List.of(new JApiCmpArchive(before.toFile(), "before")), now);
     }
 
     private static Stream<String> breaks(JApiClass each) {

@@ -14,12 +14,12 @@ import dev.sluice.bulkload.build.PageMemory;
 import dev.sluice.bulkload.build.ReadAhead;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowExpiry;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SetSignature;
-import dev.sluice.bulkload.input.Ttl;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
@@ -301,7 +301,7 @@ public final class FileSetBuilder {
         private void add(Row row, long line) throws BadRowException, IOException, StoppedException {
             requireHashKey(row, line);
             byte[] key = StoredKey.of(row.hashKey(), row.sortKey());
-            int expireTs = Ttl.expireTs(line, row, options.nowWallMs());
+            int expireTs = RowExpiry.expireTs(line, row, options.nowWallMs());
             byte[] header = row.isDelete()
                     ? Tombstone.value()
                     : expireTs == StoredValue.NEVER ? HEADER_OF_USUAL_VALUES : headerOfValue(expireTs);

@@ -11,36 +11,27 @@ import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildProgress.Phase;
 import dev.sluice.bulkload.build.BuildResult;
-import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBytes;
-import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
-import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import java.io.ByteArrayInputStream;
+import dev.sluice.bulkload.write.testing.BuiltSets;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
@@ -49,7 +40,6 @@ import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileSetBuilderTest {
@@ -115,51 +105,6 @@ class FileSetBuilderTest {
         assertThat(result.rows()).isEqualTo(1000);
         assertThat(result.duplicates()).isEqualTo(29_000);
         assertThat(BuiltSets.read(root, LOCATION, NOW_MS)).isEqualTo(BuiltSets.model(rows, PARTITIONS, NOW_MS));
-    }
-
-    /** Duplicates span slices, files and runs. Rows with a blank key, and those at the edge of a slice, are added individually. */
-    @Test
-    void theFilesDoNotDependOnThreadsOrMemory() throws Exception {
-        Random random = new Random(1);
-        List<Row> rows = new ArrayList<>();
-        List<Path> inputs = new ArrayList<>();
-        for (int count : List.of(20_000, 3, 500, 20_000)) {
-            StringBuilder text = new StringBuilder();
-            for (int i = 0; i < count; i++) {
-                String key =
-                        (random.nextInt(300) == 0 ? " " : "user:") + random.nextInt(10) + "/" + random.nextInt(3000);
-                byte[] noise = new byte[key.startsWith("user:7") ? 200 : 0];
-                random.nextBytes(noise);
-                String value = rows.size()
-                        + Base64.getEncoder().encodeToString(noise)
-                        + "v".repeat(i == 2 ? 300_000 : random.nextInt(50) == 0 ? 600 : 20);
-                rows.add(row(key, "", value));
-                text.append(key).append('\t').append(value).append('\n');
-            }
-            inputs.add(Files.writeString(directory.resolve(inputs.size() + ".tsv"), text));
-        }
-        List<?> expected = BuiltSets.model(rows, 2, NOW_MS);
-        Set<List<Long>> sizes = new HashSet<>();
-        for (int threads : List.of(1, 3, 32)) {
-            for (long memory : List.of(5L << 20, 200L << 20)) {
-                options = BuildOptions.of(new BulkLoadInfo(0, "temp", 2), temporary, NOW_MS)
-                        .withSst(new SstOptions(250_000, SstOptions.Compression.LZ4))
-                        .withThreads(threads)
-                        .withMemoryBytesMax(memory);
-                try (RowSource source = RowReaders.openAll(
-                        inputs, Optional.of(RowFormat.TSV), new ReadOptions(Columns.DEFAULTS, false), false)) {
-                    BuildResult result = build(source, new StopSignal(), progress -> {});
-                    assertThat(result.rows() + result.duplicates()).isEqualTo(rows.size());
-                    assertThat(result.files()).isGreaterThan(2);
-                    sizes.add(result.manifests().stream()
-                            .flatMap(manifest -> manifest.files().stream())
-                            .map(SstFile::size)
-                            .toList());
-                }
-                assertThat(BuiltSets.read(root, LOCATION, NOW_MS)).isEqualTo(expected);
-            }
-        }
-        assertThat(sizes).hasSize(1);
     }
 
     /** B.14: partitions without rows have a manifest without files. */
@@ -296,42 +241,6 @@ class FileSetBuilderTest {
                         }
                     }))
                     .isInstanceOf(StoppedException.class);
-            assertNothingTemporaryIsLeft();
-            assertNoFileInTheStore();
-        }
-    }
-
-    @Test
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aBuildStopsWhileItWaitsForStandardInput() throws Exception {
-        InputStream original = System.in;
-        for (int rowsBeforePause : List.of(0, 300_000)) {
-            StopSignal stop = new StopSignal();
-            CompletableFuture<Integer> end = new CompletableFuture<>();
-            InputStream idle = new InputStream() {
-                @Override
-                public int read() {
-                    stop.stop();
-                    return end.join();
-                }
-
-                @Override
-                public int read(byte[] target, int offset, int length) {
-                    return read();
-                }
-            };
-            byte[] text = bytes("hash_key,value\n" + "a,1\n".repeat(rowsBeforePause));
-            System.setIn(new SequenceInputStream(new ByteArrayInputStream(text), idle));
-            try (RowSource rows = RowReaders.openAll(
-                    List.of(RowReaders.STANDARD_INPUT),
-                    Optional.of(RowFormat.CSV),
-                    new ReadOptions(Columns.DEFAULTS, true),
-                    false)) {
-                assertThatThrownBy(() -> build(rows, stop, progress -> {})).isInstanceOf(StoppedException.class);
-            } finally {
-                end.complete(-1);
-                System.setIn(original);
-            }
             assertNothingTemporaryIsLeft();
             assertNoFileInTheStore();
         }

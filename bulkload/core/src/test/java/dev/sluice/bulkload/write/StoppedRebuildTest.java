@@ -22,6 +22,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.testing.FaultyBlockStore;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.write.testing.BuiltSets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.parquet;
 
 import dev.sluice.bulkload.build.BadRowException;
-import dev.sluice.bulkload.input.Cell;
 import dev.sluice.bulkload.input.ParquetInput;
+import dev.sluice.bulkload.input.column.Cell;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;

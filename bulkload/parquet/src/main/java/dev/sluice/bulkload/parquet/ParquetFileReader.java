@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
-import dev.sluice.bulkload.input.Cell;
 import dev.sluice.bulkload.input.ParquetInput;
+import dev.sluice.bulkload.input.column.Cell;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;

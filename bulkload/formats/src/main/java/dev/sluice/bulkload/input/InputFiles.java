@@ -1,0 +1,467 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.InputFindings;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.view.CountFormat;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the rows of several files and directories in sequence; {@code -} is standard input. Hidden files and files that begin with an
+ * underscore are skipped. Files without a format extension may be pieces of one file, as produced by {@code split}.
+ */
+final class InputFiles implements BlockSource {
+    private static final Logger LOG = LoggerFactory.getLogger(InputFiles.class);
+
+    /**
+     * One logical input: a file, or the pieces of a split file.
+     *
+     * @param given the path that the user named: the file itself or its directory
+     */
+    private record Input(Path given, List<Path> pieces) {
+        String name() {
+            return given.equals(RowReaders.STANDARD_INPUT)
+                    ? "standard input"
+                    : pieces.get(0)
+                            + (pieces.size() == 1 ? "" : " and " + CountFormat.of(pieces.size() - 1, "more file"));
+        }
+    }
+
+    private final Optional<RowFormat> format;
+    private final ReadOptions options;
+    private final boolean mayBeEmpty;
+    private final Optional<Path> output;
+    private final List<Input> inputs = new ArrayList<>();
+    private final long bytesTotal;
+    private final ExpiryParser expiry = new ExpiryParser();
+    private final InputFindings findings = new InputFindings();
+    private final TableDirectories tables = new TableDirectories(findings);
+    private Map<String, String> description = Map.of();
+    private int next;
+    private Optional<Path> temporaryDirectory = Optional.empty();
+    private StopSignal stop = new StopSignal();
+    private long bytesOfEarlierFiles;
+    private long rowsOfGiven;
+    private @Nullable String firstBadRowOfGiven;
+    private @Nullable RowSource current;
+    private @Nullable BlockReading blockReading;
+
+    /** The Parquet files after the current one whose pages workers already decode. */
+    private final Deque<RowSource> openedAhead = new ArrayDeque<>();
+
+    private int openAheadEnd = Integer.MAX_VALUE;
+    private @Nullable FilesAhead textAhead;
+
+    /** The value of {@code next} when text files were last opened ahead. */
+    private int textAheadAt;
+
+    /**
+     * Lists all files, and inspects those that may be pieces of a split file.
+     *
+     * @param format format of all files; if empty, each file's name decides
+     * @param mayBeEmpty false if a file or directory without rows is an error
+     * @param output a file that is being written, which is skipped if an input directory contains it
+     */
+    InputFiles(
+            List<Path> files,
+            Optional<RowFormat> format,
+            ReadOptions options,
+            boolean mayBeEmpty,
+            Optional<Path> output)
+            throws IOException {
+        this.format = format;
+        this.options = options;
+        this.mayBeEmpty = mayBeEmpty;
+        this.output = output.filter(Files::exists);
+        List<Path> pieces = new ArrayList<>();
+        for (Path file : files) {
+            if (Files.isDirectory(file)) {
+                addAll(pieces);
+                inputs.addAll(inDirectory(file));
+                continue;
+            }
+            requireReadable(file);
+            if (RowReaders.isParquet(file)) {
+                tables.requireOutsideTables(file, file.toRealPath());
+            }
+            if (mayBeSplitPart(file)) {
+                pieces.add(file);
+            } else {
+                addAll(pieces);
+                inputs.add(new Input(file, List.of(file)));
+            }
+        }
+        addAll(pieces);
+        long total = 0;
+        for (Input input : inputs) {
+            for (Path piece : input.pieces()) {
+                total += piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
+            }
+        }
+        // The size of standard input is unknown, and therefore so is the total.
+        this.bytesTotal = files.contains(RowReaders.STANDARD_INPUT) ? 0 : total;
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        while (true) {
+            RowSource source = current;
+            if (source == null) {
+                if (next == inputs.size()) {
+                    findings.requireExpectedFields();
+                    return null;
+                }
+                source = openedAhead.isEmpty() ? startText() : openedAhead.removeFirst();
+                current = source;
+                next++;
+            }
+            Row row = nextOf(source);
+            if (row != null) {
+                if (description.isEmpty()) {
+                    description = description();
+                }
+                rowsOfGiven++;
+                return row;
+            }
+            bytesOfEarlierFiles += source.bytesRead();
+            source.close();
+            current = null;
+            requireRows(inputs.get(next - 1));
+        }
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        blockReading = reading;
+        openAhead(reading.threads());
+        readTextAhead(reading);
+        RowBlock block = current instanceof BlockSource source ? source.nextBlock(reading) : null;
+        if (block != null && block.rows() > 0) {
+            description = description();
+            rowsOfGiven += block.rows();
+        }
+        return block;
+    }
+
+    @Override
+    public boolean hasPages() throws IOException {
+        for (Input input : inputs) {
+            if (isParquet(input)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public long line() {
+        return current == null ? 0 : current.line();
+    }
+
+    @Override
+    public String inputName() {
+        return next == 0 ? "" : inputs.get(next - 1).name();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return current == null ? new byte[0] : current.lastText();
+    }
+
+    @Override
+    public void useStopSignal(StopSignal stop) {
+        this.stop = stop;
+    }
+
+    @Override
+    public void useTemporaryDirectory(Path directory) {
+        temporaryDirectory = Optional.of(directory);
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        if (current != null) {
+            current.requireUndamaged();
+        }
+    }
+
+    @Override
+    public Map<String, String> description() {
+        if (!description.isEmpty() || current == null) {
+            return description;
+        }
+        Map<String, String> first = new LinkedHashMap<>();
+        first.put("file", inputName());
+        first.putAll(current.description());
+        return first;
+    }
+
+    @Override
+    public List<String> warnings(long nowWallMs) {
+        return findings.warnings(expiry, nowWallMs);
+    }
+
+    long shortestTtlSeconds() {
+        return expiry.shortestTtlSeconds();
+    }
+
+    boolean hasOnlyExpiredRows(long nowWallMs) {
+        return expiry.hasOnlyExpiredRows(nowWallMs);
+    }
+
+    @Override
+    public long bytesRead() {
+        return bytesOfEarlierFiles + (current == null ? 0 : current.bytesRead());
+    }
+
+    List<Path> files() {
+        return inputs.stream().flatMap(input -> input.pieces().stream()).toList();
+    }
+
+    @Override
+    public long bytesTotal() {
+        return bytesTotal;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (textAhead != null) {
+            textAhead.close();
+        }
+        while (!openedAhead.isEmpty()) {
+            openedAhead.removeFirst().close();
+        }
+        if (current != null) {
+            current.close();
+        }
+    }
+
+    private @Nullable Row nextOf(RowSource source) throws IOException, BadRowException {
+        try {
+            return source.next();
+        } catch (BadRowException e) {
+            if (firstBadRowOfGiven == null) {
+                firstBadRowOfGiven = e.getMessage() + " (in " + inputName() + ")";
+            }
+            throw e;
+        }
+    }
+
+    private void requireRows(Input ended) throws IOException {
+        if (next < inputs.size() && inputs.get(next).given().equals(ended.given())) {
+            return;
+        }
+        if (rowsOfGiven == 0 && !mayBeEmpty) {
+            findings.requireExpectedFields();
+            throw new IOException((ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
+                    + ": has no readable rows"
+                    + (firstBadRowOfGiven == null
+                            ? "; use --allow-empty to accept empty input"
+                            : ", only bad rows, starting with " + firstBadRowOfGiven));
+        }
+        rowsOfGiven = 0;
+        firstBadRowOfGiven = null;
+    }
+
+    private boolean mayBeSplitPart(Path file) throws IOException {
+        return !file.equals(RowReaders.STANDARD_INPUT)
+                && !RowReaders.hasFormatInName(file)
+                && !format.equals(Optional.of(RowFormat.PARQUET))
+                && !RowReaders.isParquet(file);
+    }
+
+    /** Adds individually named files, and clears the list. */
+    private void addAll(List<Path> named) throws IOException {
+        for (List<Path> pieces : new SplitFileDetector(format, options, true).group(named, DirectoryColumns.NONE)) {
+            inputs.add(new Input(pieces.get(0), pieces));
+        }
+        named.clear();
+    }
+
+    private List<Input> inDirectory(Path directory) throws IOException {
+        List<Input> found = new ArrayList<>();
+        Map<DirectoryColumns, List<Path>> pieces = new LinkedHashMap<>();
+        for (Path file : DirectoryListing.of(directory, tables)) {
+            if (output.isPresent() && Files.isSameFile(file, output.get())) {
+                continue;
+            }
+            requireReadable(file);
+            if (mayBeSplitPart(file)) {
+                pieces.computeIfAbsent(DirectoryColumns.of(directory, file), columns -> new ArrayList<>())
+                        .add(file);
+            } else {
+                found.add(new Input(directory, List.of(file)));
+            }
+        }
+        SplitFileDetector detector = new SplitFileDetector(format, options, false);
+        for (Map.Entry<DirectoryColumns, List<Path>> files : pieces.entrySet()) {
+            for (List<Path> whole : detector.group(files.getValue(), files.getKey())) {
+                found.add(new Input(directory, whole));
+            }
+        }
+        if (found.isEmpty() && !mayBeEmpty) {
+            throw new IOException(directory + ": has no files to read; use --allow-empty to accept empty input");
+        }
+        return found;
+    }
+
+    private static void requireReadable(Path file) throws IOException {
+        if (!file.equals(RowReaders.STANDARD_INPUT) && !Files.isReadable(file)) {
+            if (Files.isSymbolicLink(file)) {
+                DirectoryListing.realPath(file);
+            }
+            throw new IOException(file + ": not a file, or not readable");
+        }
+    }
+
+    private boolean isParquet(Input input) throws IOException {
+        return format.isPresent()
+                ? format.get() == RowFormat.PARQUET
+                : RowReaders.isParquet(input.pieces().get(0));
+    }
+
+    /** Opens further Parquet files, so that the workers are busy even if each file has few pages. */
+    private void openAhead(int filesMax) {
+        while (openedAhead.size() < filesMax && next + openedAhead.size() < Math.min(openAheadEnd, inputs.size())) {
+            int index = next + openedAhead.size();
+            RowSource last = openedAhead.isEmpty() ? current : openedAhead.getLast();
+            if (!(last instanceof ParquetRows parquet) || !parquet.hasAllMemory()) {
+                return;
+            }
+            try {
+                if (!RowReaders.isParquet(inputs.get(index).pieces().get(0)) || !isParquet(inputs.get(index))) {
+                    return;
+                }
+                openedAhead.addLast(start(index));
+            } catch (IOException e) {
+                LOG.debug(
+                        "cannot open {} ahead; the error is reported in its turn",
+                        inputs.get(index).name(),
+                        e);
+                openAheadEnd = index;
+            }
+        }
+    }
+
+    private void readTextAhead(BlockReading reading) {
+        if (textAheadAt == next) {
+            return;
+        }
+        textAheadAt = next;
+        FilesAhead files = textAhead == null ? new FilesAhead(reading) : textAhead;
+        textAhead = files;
+        for (int index = next + files.size(); index < inputs.size(); index++) {
+            Input input = inputs.get(index);
+            Path file = input.pieces().get(0);
+            boolean isLast = index == inputs.size() - 1;
+            try {
+                if (input.pieces().size() > 1
+                        || file.equals(RowReaders.STANDARD_INPUT)
+                        || isParquet(input)
+                        || !files.tryAdd(file, () -> open(input, isLast))) {
+                    return;
+                }
+            } catch (IOException e) {
+                LOG.debug("cannot open {} ahead; the error is reported in its turn", input.name(), e);
+                return;
+            }
+        }
+    }
+
+    private RowSource startText() throws IOException {
+        RowSource ready = textAhead == null ? null : textAhead.take();
+        return ready == null ? start(next) : ready;
+    }
+
+    private RowSource start(int index) throws IOException {
+        RowSource source = open(inputs.get(index), index == inputs.size() - 1);
+        temporaryDirectory.ifPresent(source::useTemporaryDirectory);
+        if (blockReading != null && source instanceof BlockSource blocks) {
+            blocks.prepare(blockReading);
+        }
+        return source;
+    }
+
+    private RowSource open(Input input, boolean isLast) throws IOException {
+        Path first = input.pieces().get(0);
+        ReadContext context =
+                new ReadContext(options, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
+        if (first.equals(RowReaders.STANDARD_INPUT)) {
+            RowFormat told = format.isPresent() ? format.get() : RowReaders.formatOfName(first);
+            return RowReaders.open(told, new StoppableInput(System.in, stop), input.name(), 0, context);
+        }
+        if (format.isPresent() && input.pieces().size() == 1) {
+            return RowReaders.open(format.get(), first, context);
+        }
+        if (RowReaders.hasFormatInName(first)) {
+            return RowReaders.openAsNamed(RowReaders.formatOfName(first), first, context);
+        }
+        if (RowReaders.isParquet(first)) {
+            return RowReaders.open(RowFormat.PARQUET, first, context);
+        }
+        InputBytes text = input.pieces().size() == 1
+                ? InputBytes.open(first, options.encoding())
+                : InputBytes.open(() -> new Pieces(input.pieces().iterator()), input.name(), 0, options.encoding());
+        return format.isPresent()
+                ? RowReaders.open(format.get(), text, context)
+                : RowReaders.openAsGuessed(RowReaders.formatOfContent(text), text, context);
+    }
+
+    /** Concatenates files, with one open at a time. */
+    private static final class Pieces extends InputStream {
+        private final Iterator<Path> files;
+        private InputStream open = InputStream.nullInputStream();
+
+        Pieces(Iterator<Path> files) {
+            this.files = files;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            while (true) {
+                int read = open.read(target, offset, length);
+                if (read >= 0 || !files.hasNext()) {
+                    return read;
+                }
+                open.close();
+                open = Files.newInputStream(files.next());
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.close();
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.input.ParquetInput.Batch;
+import dev.sluice.bulkload.input.ParquetInput.Selection;
+import dev.sluice.bulkload.input.column.Cell;
+import dev.sluice.bulkload.input.column.CellRows;
+import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.work.Futures;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Has workers turn the batches of a Parquet file into blocks, and returns those in order with the rows that need the slow path. */
+final class ParquetBatches {
+    /** The indexes of the selections. */
+    static final int HASH_KEY = 0;
+
+    static final int SORT_KEY = 1;
+    static final int VALUE = 2;
+    static final int EXPIRY = 3;
+    static final int DELETE = 4;
+    static final int ENCODINGS = 5;
+
+    private static final int FIRST_BATCH_ROWS = 256;
+
+    /** The memory of a row beside its fields, roughly. */
+    private static final int ROW_OVERHEAD_BYTES = 32;
+
+    /** The memory of a row for the slow path beside its fields, including the block that it ends. */
+    private static final int SLOW_ROW_OVERHEAD_BYTES = 2560;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ParquetBatches.class);
+
+    private final ParquetInput.Batches batches;
+    private final List<Selection> selections;
+    private final byte[] directoryFields;
+    private final boolean isExpireAt;
+    private final BlockReading reading;
+    private final CellRows rows;
+    private final Deque<Future<Task>> ahead = new ArrayDeque<>();
+    private @Nullable Task current;
+    private int batchRows = FIRST_BATCH_ROWS;
+
+    sealed interface Part {}
+
+    /** @param present has the bit of each selection that is not null in some row */
+    record Block(RowBlock rows, int present) implements Part {}
+
+    /** @param failure why the values from some selection on are missing */
+    record SlowRow(List<byte @Nullable []> values, @Nullable BadRowException failure) implements Part {}
+
+    /** The rows up to the given number must be read with {@link ParquetInput#next}. */
+    record Undecoded(long to) implements Part {}
+
+    /** @param directoryFields replaces the last byte of each value, unless it is empty */
+    ParquetBatches(
+            ParquetInput input,
+            List<Selection> selections,
+            byte[] directoryFields,
+            boolean isExpireAt,
+            BlockReading reading,
+            ExpiryParser expiry) {
+        this.batches = input.batches(reading);
+        this.selections = selections;
+        this.directoryFields = directoryFields;
+        this.isExpireAt = isExpireAt;
+        this.reading = reading;
+        this.rows = new CellRows(reading, expiry);
+    }
+
+    /** Returns null at the end. The file's first row is never in a block. */
+    @Nullable
+    Part next() throws IOException {
+        while (true) {
+            Task task = current;
+            if (task != null) {
+                if (!task.parts.isEmpty()) {
+                    return task.parts.removeFirst();
+                }
+                if (task.rowsDone < task.batch.rowCount()) {
+                    task.run();
+                    continue;
+                }
+                task.batch.release();
+                current = null;
+            }
+            submit();
+            if (ahead.isEmpty()) {
+                return null;
+            }
+            task = Futures.await(ahead.removeFirst());
+            current = task;
+            if (task.bytesDone > 0) {
+                long fitting = reading.sliceBytes() * task.rowsDone / task.bytesDone;
+                batchRows = (int) Math.max(1, Math.min(fitting, Math.max(batchRows, 16 * task.rowsDone)));
+            }
+        }
+    }
+
+    boolean hasAllMemory() {
+        return batches.hasAllMemory();
+    }
+
+    void close() {
+        ahead.forEach(task -> task.cancel(false));
+        batches.close();
+    }
+
+    private void submit() throws IOException {
+        while (ahead.size() <= 2 * reading.threads()) {
+            Batch batch = batches.next(batchRows, ahead.isEmpty());
+            if (batch == null) {
+                return;
+            }
+            Task task = new Task(batch);
+            if (batch.isDecoded()) {
+                ahead.addLast(reading.workers().submit(task::run));
+            } else {
+                task.giveUp();
+                ahead.addLast(CompletableFuture.completedFuture(task));
+            }
+        }
+    }
+
+    /** Converts one batch. If the rows are larger than expected it stops early, and the consumer runs it again. */
+    private final class Task {
+        final Batch batch;
+        final Deque<Part> parts = new ArrayDeque<>();
+        long rowsDone;
+        long bytesDone;
+        private final Cell[] cells = new Cell[ENCODINGS + 1];
+        private final Cell joined = new Cell();
+
+        Task(Batch batch) {
+            this.batch = batch;
+        }
+
+        Task run() {
+            Arrays.setAll(cells, i -> selections.get(i).cellIn(batch));
+            long bytesMax = bytesDone + 2L * reading.sliceBytes();
+            try {
+                while (rowsDone < batch.rowCount() && bytesDone < bytesMax) {
+                    fillBlock(bytesMax);
+                }
+            } catch (IOException e) {
+                LOG.debug("cannot read row {} in a batch", batch.firstRow() + rowsDone + 1, e);
+                giveUp();
+            }
+            return this;
+        }
+
+        void giveUp() {
+            parts.add(new Undecoded(batch.firstRow() + batch.rowCount()));
+            rowsDone = batch.rowCount();
+            bytesDone = 0;
+        }
+
+        /** Adds the rows up to the first that needs the slow path, and then that one. */
+        private void fillBlock(long bytesMax) throws IOException {
+            RowBlock block = new RowBlock(null, reading.partitionCount(), reading.sliceBytes());
+            int present = 0;
+            SlowRow slow = null;
+            try {
+                while (slow == null && rowsDone < batch.rowCount() && bytesDone < bytesMax) {
+                    slow = addRow(block);
+                    present |= slow == null ? bit(SORT_KEY) | bit(EXPIRY) | bit(DELETE) : 0;
+                    rowsDone++;
+                }
+            } finally {
+                if (block.trimmed().rows() > 0) {
+                    parts.add(new Block(block, present));
+                }
+            }
+            if (slow != null) {
+                parts.add(slow);
+            }
+        }
+
+        private int bit(int selection) {
+            return cells[selection].isNull ? 0 : 1 << selection;
+        }
+
+        private @Nullable SlowRow addRow(RowBlock block) throws IOException {
+            try {
+                batch.readRow();
+            } catch (BadRowException e) {
+                return slowRow(e);
+            }
+            Cell value = value();
+            if (batch.firstRow() + rowsDone == 0
+                    || cells[ENCODINGS].length > 0
+                    || !rows.add(
+                            block,
+                            cells[HASH_KEY],
+                            cells[SORT_KEY],
+                            value,
+                            RowBlock.NOT_IN_FILE,
+                            cells[EXPIRY],
+                            isExpireAt,
+                            cells[DELETE])) {
+                return slowRow(null);
+            }
+            bytesDone += ROW_OVERHEAD_BYTES + cells[HASH_KEY].length + cells[SORT_KEY].length + value.length;
+            return null;
+        }
+
+        private SlowRow slowRow(@Nullable BadRowException failure) {
+            List<byte @Nullable []> values = new ArrayList<>();
+            bytesDone += SLOW_ROW_OVERHEAD_BYTES;
+            for (int i = 0; i < cells.length; i++) {
+                Cell cell = i == VALUE ? value() : cells[i];
+                values.add(cell.copy());
+                bytesDone += cell.length;
+            }
+            return new SlowRow(values, failure);
+        }
+
+        private Cell value() {
+            Cell own = cells[VALUE];
+            if (directoryFields.length == 0 || own.isNull) {
+                return own;
+            }
+            int length = own.length - 1 + directoryFields.length;
+            joined.set(joined.bytes.length < length ? new byte[length + length / 4] : joined.bytes, 0, length);
+            System.arraycopy(own.bytes, own.offset, joined.bytes, 0, own.length - 1);
+            System.arraycopy(directoryFields, 0, joined.bytes, own.length - 1, directoryFields.length);
+            return joined;
+        }
+    }
+}

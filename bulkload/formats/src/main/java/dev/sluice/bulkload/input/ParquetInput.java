@@ -1,0 +1,107 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.input.column.Cell;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** An open Parquet file, as the Parquet plugin reads it. Select columns first, then read rows. Errors do not name the file. */
+public interface ParquetInput extends Closeable {
+    /** The service that the plugin provides. */
+    interface Provider {
+        /** Opens a file. The temporary directory is asked for when pages first exceed the reader's memory. */
+        ParquetInput open(Path file, Supplier<Path> temporaryDirectory) throws IOException;
+    }
+
+    /** The form in which a column's values are returned. */
+    enum Form {
+        /** Strings and binary values as they are, nested values as JSON, and all others as text. */
+        STORED,
+        /** Durations as seconds. */
+        TTL,
+        /** Timestamps and dates as ISO 8601 instants. */
+        EXPIRY_TIME
+    }
+
+    /** The whole row, a column, or a part of a nested column. */
+    interface Column {
+        /** Whether the values are structs, lists, maps or variants. */
+        boolean isNested();
+
+        boolean isMap();
+
+        /** Whether the values are dates or timestamps without a time zone. */
+        boolean lacksTimeZone();
+
+        /** The fields of a struct or of the row; otherwise empty. */
+        List<String> fieldNames();
+
+        Column field(int index);
+
+        /** The value that a map has for a key; null in rows without the key. */
+        Column entry(String key);
+
+        /** Throws if the column's type does not have the form. */
+        Selection select(Form form) throws IOException;
+    }
+
+    /** A column that is being read. */
+    interface Selection {
+        /** The value in the current row, which the caller owns; null for a null or a value that could not be converted. */
+        byte @Nullable [] value();
+
+        /** The cell that holds the value in the current row of a decoded batch. */
+        Cell cellIn(Batch batch);
+    }
+
+    /** All rows of the file in order, independently of {@link #next}. Workers decode the pages ahead. */
+    interface Batches {
+        /**
+         * Returns null at the end, and also if it would have to wait but may not.
+         *
+         * @param mayWait true only if all earlier batches have been released
+         */
+        @Nullable
+        Batch next(int rowsMax, boolean mayWait) throws IOException;
+
+        /** Whether the memory for all remaining pages is reserved, so that the next file may have the rest. */
+        boolean hasAllMemory();
+
+        void close();
+    }
+
+    /** Consecutive rows, which any one thread at a time may read. */
+    interface Batch {
+        /** The number of rows before this batch. */
+        long firstRow();
+
+        long rowCount();
+
+        /** False if the rows, of any number, must be read with {@link #next}: their pages are too large, or may be corrupt. */
+        boolean isDecoded();
+
+        /** Moves to the next row. After an {@link IOException}, this row and the rest must be read with {@link #next}. */
+        void readRow() throws IOException, BadRowException;
+
+        /** Frees the memory. Batches must be released in order. */
+        void release();
+    }
+
+    Column row();
+
+    long rowCount();
+
+    /** Moves to the next row, and returns false at the end. After a {@link BadRowException} it can be called again. */
+    boolean next() throws IOException, BadRowException;
+
+    /** Moves forward until the given number of rows has been read or skipped. */
+    void skipTo(long rows) throws IOException;
+
+    /** Starts to read the selected columns in batches. A value much longer than a slice ends its batch with an {@link IOException}. */
+    Batches batches(BlockReading reading);
+}

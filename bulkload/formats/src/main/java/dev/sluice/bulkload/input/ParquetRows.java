@@ -1,0 +1,346 @@
+package dev.sluice.bulkload.input;
+
+import static dev.sluice.bulkload.input.ParquetBatches.DELETE;
+import static dev.sluice.bulkload.input.ParquetBatches.ENCODINGS;
+import static dev.sluice.bulkload.input.ParquetBatches.EXPIRY;
+import static dev.sluice.bulkload.input.ParquetBatches.HASH_KEY;
+import static dev.sluice.bulkload.input.ParquetBatches.SORT_KEY;
+import static dev.sluice.bulkload.input.ParquetBatches.VALUE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.ParquetInput.Form;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.DeleteFlag;
+import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.ReadContext;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Makes rows of the selected columns of a Parquet file, which an optional plugin decodes. */
+final class ParquetRows implements BlockSource {
+    private static final ParquetInput.@Nullable Provider PLUGIN =
+            ServiceLoader.load(ParquetInput.Provider.class).findFirst().orElse(null);
+
+    private final Path file;
+    private final long bytesTotal;
+    private final ExpiryParser expiryParser;
+    private final ParquetInput input;
+    private final ParquetColumns columns;
+    private final ColumnIndexes indexes;
+
+    /** In the order of the indexes that {@link ParquetBatches} defines. */
+    private final List<ParquetInput.Selection> selections;
+
+    private final byte[] directoryFields;
+    private final AtomicReference<Path> temporaryDirectory;
+    private final List<byte @Nullable []> values = Arrays.asList(new byte[ENCODINGS + 1][]);
+    private @Nullable ParquetBatches batches;
+
+    /** The part that has the next row, once it has been fetched. */
+    private ParquetBatches.@Nullable Part part;
+
+    private long line;
+
+    /** Has the bit of each selection that was not null in some row. */
+    private int present;
+
+    static RowSource open(Path file, ReadContext context) throws IOException {
+        if (PLUGIN == null) {
+            throw new IOException(
+                    file
+                            + ": the Parquet reader is not installed; plugins/parquet is part of every package, but is not on the class path: reinstall Sluice");
+        }
+        long bytes = Files.size(file);
+        AtomicReference<Path> temporaryDirectory = new AtomicReference<>(Path.of(System.getProperty("java.io.tmpdir")));
+        ParquetInput input;
+        try {
+            input = PLUGIN.open(file, temporaryDirectory::get);
+        } catch (IOException e) {
+            throw failure(file, e);
+        }
+        if (input.rowCount() == 0 && input.row().fieldNames().isEmpty()) {
+            input.close();
+            return new NoRows(bytes);
+        }
+        return new ParquetRows(file, bytes, input, temporaryDirectory, context);
+    }
+
+    /** An empty data frame has no columns to select. */
+    private record NoRows(long bytesTotal) implements RowSource {
+        @Override
+        public @Nullable Row next() {
+            return null;
+        }
+
+        @Override
+        public long line() {
+            return 0;
+        }
+
+        @Override
+        public long bytesRead() {
+            return bytesTotal;
+        }
+    }
+
+    private ParquetRows(
+            Path file,
+            long bytesTotal,
+            ParquetInput input,
+            AtomicReference<Path> temporaryDirectory,
+            ReadContext context)
+            throws IOException {
+        this.file = file;
+        this.bytesTotal = bytesTotal;
+        this.input = input;
+        this.temporaryDirectory = temporaryDirectory;
+        this.expiryParser = context.expiry();
+        try {
+            this.columns = new ParquetColumns(input.row(), context);
+            this.indexes = ColumnIndexes.named(context.columns(), columns.names());
+            int declared = columns.names().indexOf(CellEncoding.COLUMN);
+            this.selections = List.of(
+                    columns.selectKey(indexes.hashKey(), "hash key", "--hash-key"),
+                    columns.selectKey(indexes.sortKey(), "sort key", "--sort-key"),
+                    columns.select(indexes.value(), Form.STORED),
+                    columns.select(indexes.ttl(), indexes.isExpireAt() ? Form.EXPIRY_TIME : Form.TTL),
+                    columns.selectKey(indexes.delete(), "delete flag", "--delete"),
+                    columns.select(declared < 0 ? ColumnIndexes.NONE : declared, Form.STORED));
+            this.directoryFields = columns.directoryFields(indexes.value());
+        } catch (IOException e) {
+            try (ParquetInput ignored = input) {
+                throw failure(file, e);
+            }
+        }
+        if (indexes.ttl() == ColumnIndexes.NONE && !context.columns().expireAt().isEmpty()) {
+            expiryParser.onNoExpiryColumn(columns.names());
+        } else if (indexes.isExpireAt() && columns.lacksTimeZone(indexes.ttl())) {
+            expiryParser.onTakenAsUtc(columns.names().get(indexes.ttl()));
+        }
+    }
+
+    @Override
+    public void useTemporaryDirectory(Path directory) {
+        temporaryDirectory.set(directory);
+    }
+
+    @Override
+    public boolean hasPages() {
+        return true;
+    }
+
+    /** Whether the rest of the file needs no more of the page memory. */
+    boolean hasAllMemory() {
+        return batches != null && batches.hasAllMemory();
+    }
+
+    @Override
+    public void prepare(BlockReading reading) {
+        if (batches == null && line == 0) {
+            batches =
+                    new ParquetBatches(input, selections, directoryFields, indexes.isExpireAt(), reading, expiryParser);
+        }
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        prepare(reading);
+        if (!(nextPart() instanceof ParquetBatches.Block block)) {
+            return null;
+        }
+        part = null;
+        line += block.rows().rows();
+        present |= block.present();
+        return block.rows();
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        if (!readValues()) {
+            requireFound(SORT_KEY, indexes.sortKey());
+            requireFound(EXPIRY, indexes.ttl());
+            requireFound(DELETE, indexes.delete());
+            return null;
+        }
+        byte[] hash = decoded(HASH_KEY, indexes.hashKey());
+        byte[] sort = decoded(SORT_KEY, indexes.sortKey());
+        byte[] expiryText = values.get(EXPIRY);
+        byte[] flag = values.get(DELETE);
+        for (int i = 0; i < values.size(); i++) {
+            present |= values.get(i) == null ? 0 : 1 << i;
+        }
+        if (DeleteFlag.isSet(line, flag)) {
+            return DeleteFlag.row(expiryParser, line, hash, sort);
+        }
+        if (indexes.value() == ColumnIndexes.NONE) {
+            throw DeleteFlag.noValue(line);
+        }
+        byte[] bytes = decoded(VALUE, indexes.value());
+        if (bytes == null) {
+            throw new BadRowException(
+                    line,
+                    "has no value: the column is null; use --value='*' to store whole rows, or --max-errors to skip such rows");
+        }
+        return expiryParser.row(
+                line, hash, sort, bytes, expiryText == null ? "" : new String(expiryText, UTF_8), indexes.isExpireAt());
+    }
+
+    /** Returns the row number, because Parquet has no lines. */
+    @Override
+    public long line() {
+        return line;
+    }
+
+    /** Returns the selected columns as JSON, with non-text bytes in PostgreSQL's bytea notation. */
+    @Override
+    public byte[] lastText() {
+        byte[] wholeRow = indexes.value() == ColumnIndexes.WHOLE_ROW ? values.get(VALUE) : null;
+        if (wholeRow != null) {
+            return wholeRow;
+        }
+        ObjectNode row = JsonNodeFactory.instance.objectNode();
+        List<Integer> places =
+                List.of(indexes.hashKey(), indexes.sortKey(), indexes.value(), indexes.ttl(), indexes.delete());
+        for (int i = 0; i < places.size(); i++) {
+            if (places.get(i) >= 0) {
+                byte[] bytes = values.get(i);
+                row.put(columns.names().get(places.get(i)), bytes == null ? null : text(bytes));
+            }
+        }
+        return row.toString().getBytes(UTF_8);
+    }
+
+    @Override
+    public Map<String, String> description() {
+        Map<String, String> description = new LinkedHashMap<>();
+        description.put("format", "parquet");
+        description.putAll(indexes.describe(columns.names()));
+        return description;
+    }
+
+    @Override
+    public List<String> warnings(long nowWallMs) {
+        return expiryParser.warnings(nowWallMs);
+    }
+
+    @Override
+    public long bytesRead() {
+        return line >= input.rowCount() ? bytesTotal : (long) ((double) bytesTotal * line / input.rowCount());
+    }
+
+    @Override
+    public long bytesTotal() {
+        return bytesTotal;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (batches != null) {
+            batches.close();
+        }
+        input.close();
+    }
+
+    /** Returns null at the end, and if rows are not read in batches. */
+    private ParquetBatches.@Nullable Part nextPart() throws IOException {
+        if (part instanceof ParquetBatches.Undecoded rows && line == rows.to()) {
+            part = null;
+        }
+        if (part == null && batches != null) {
+            part = batches.next();
+        }
+        return part;
+    }
+
+    /** Moves to the next row, and returns false at the end. */
+    private boolean readValues() throws IOException, BadRowException {
+        if (nextPart() instanceof ParquetBatches.Block) {
+            throw new IllegalStateException(file + ": row " + (line + 1) + " is in a block, which must be read first");
+        }
+        if (part instanceof ParquetBatches.SlowRow row) {
+            part = null;
+            line++;
+            Collections.copy(values, row.values());
+            if (row.failure() != null) {
+                throw row.failure();
+            }
+            return true;
+        }
+        try {
+            input.skipTo(line);
+            if (!input.next()) {
+                return false;
+            }
+        } catch (BadRowException e) {
+            takeSelectedValues();
+            throw e;
+        } catch (IOException e) {
+            throw failure(file, e);
+        }
+        takeSelectedValues();
+        return true;
+    }
+
+    private void takeSelectedValues() {
+        line++;
+        for (int i = 0; i < values.size(); i++) {
+            values.set(i, selections.get(i).value());
+        }
+        byte[] object = values.get(VALUE);
+        if (object != null && directoryFields.length > 0) {
+            byte[] joined = Arrays.copyOf(object, object.length - 1 + directoryFields.length);
+            System.arraycopy(directoryFields, 0, joined, object.length - 1, directoryFields.length);
+            values.set(VALUE, joined);
+        }
+    }
+
+    /** A text export keeps its encoded cells when another tool converts it to Parquet. */
+    private byte @Nullable [] decoded(int selection, int index) throws BadRowException {
+        byte[] cell = values.get(selection);
+        byte[] entries = values.get(ENCODINGS);
+        if (cell == null || entries == null || index < 0) {
+            return cell;
+        }
+        List<String> names = columns.names();
+        return CellEncoding.decode(cell, names.get(index), new String(entries, UTF_8), names::contains, line);
+    }
+
+    /** The schema does not list the keys of a map, so a misspelled one shows only at the end. */
+    private void requireFound(int selection, int index) throws IOException {
+        if ((present & 1 << selection) == 0 && line > 0 && columns.isMapEntry(index)) {
+            throw new IOException("no row has " + columns.names().get(index) + ": check the spelling of the map key");
+        }
+    }
+
+    private static String text(byte[] bytes) {
+        String text = new String(bytes, UTF_8);
+        return Arrays.equals(text.getBytes(UTF_8), bytes)
+                ? text
+                : "\\x" + HexFormat.of().formatHex(bytes);
+    }
+
+    private static IOException failure(Path file, IOException e) {
+        String message = Objects.requireNonNullElse(e.getMessage(), e.toString());
+        return new IOException(file + ": " + message.replace(ColumnIndexes.NO_HEADER_ADVICE, ""), e);
+    }
+}

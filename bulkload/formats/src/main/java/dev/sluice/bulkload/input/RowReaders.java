@@ -1,0 +1,193 @@
+package dev.sluice.bulkload.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.delimited.DelimitedRows;
+import dev.sluice.bulkload.input.json.JsonRows;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.InputCompression;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Opens files, directories and streams as sources of rows. Compression and encoding are detected from the first bytes. */
+public final class RowReaders {
+    /** The path that denotes standard input in {@link #openAll}. */
+    public static final Path STANDARD_INPUT = Path.of("-");
+
+    private static final Map<String, RowFormat> ENDS = Map.ofEntries(
+            Map.entry(".csv", RowFormat.CSV),
+            Map.entry(".tsv", RowFormat.TSV),
+            Map.entry(".tab", RowFormat.TSV),
+            Map.entry(".txt", RowFormat.TSV),
+            Map.entry(".json", RowFormat.JSON_LINES),
+            Map.entry(".jsonl", RowFormat.JSON_LINES),
+            Map.entry(".ndjson", RowFormat.JSON_LINES),
+            Map.entry(".parquet", RowFormat.PARQUET),
+            // Unsupported, but listed so that content detection can give a helpful error.
+            Map.entry(".xlsx", RowFormat.CSV),
+            Map.entry(".xls", RowFormat.CSV),
+            Map.entry(".ods", RowFormat.CSV),
+            Map.entry(".arrow", RowFormat.CSV),
+            Map.entry(".feather", RowFormat.CSV),
+            Map.entry(".avro", RowFormat.CSV),
+            Map.entry(".zip", RowFormat.CSV),
+            Map.entry(".tar", RowFormat.CSV),
+            Map.entry(".tgz", RowFormat.CSV));
+
+    private static final byte[] PARQUET_MAGIC = "PAR1".getBytes(UTF_8);
+
+    private RowReaders() {}
+
+    /**
+     * Reads files and directories in sequence. Hidden files and files that begin with an underscore are skipped.
+     *
+     * @param format of all files; if empty, each file's name decides
+     * @param mayBeEmpty false if a file or directory without rows is an error
+     */
+    public static RowSource openAll(
+            List<Path> files, Optional<RowFormat> format, ReadOptions options, boolean mayBeEmpty) throws IOException {
+        return openAll(files, format, options, mayBeEmpty, Optional.empty());
+    }
+
+    /**
+     * Reads files and directories in sequence, except for one file.
+     *
+     * @param output a file that is being written, which is skipped if an input directory contains it
+     */
+    public static RowSource openAll(
+            List<Path> files,
+            Optional<RowFormat> format,
+            ReadOptions options,
+            boolean mayBeEmpty,
+            Optional<Path> output)
+            throws IOException {
+        return new InputFiles(files, format, options, mayBeEmpty, output);
+    }
+
+    /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */
+    public static RowFormat formatOfName(Path file) {
+        String name = InputCompression.withoutExtension(file.toString()).toLowerCase(Locale.ROOT);
+        for (Map.Entry<String, RowFormat> end : ENDS.entrySet()) {
+            if (name.endsWith(end.getKey())) {
+                return end.getValue();
+            }
+        }
+        throw new IllegalArgumentException(file
+                + ": cannot infer the format from the file name, expected .csv, .tsv, .tab, .txt, .json, .jsonl, .ndjson or"
+                + " .parquet, all but the last also with .gz, .zst, .bz2 or .xz; or use --format");
+    }
+
+    /** Returns the files that a source of {@link #openAll} reads, in order. */
+    public static List<Path> filesOf(RowSource rows) {
+        return ((InputFiles) rows).files();
+    }
+
+    /** Whether the file's extension indicates a format. */
+    public static boolean hasFormatInName(Path file) {
+        String name =
+                InputCompression.withoutExtension(file.getFileName().toString()).toLowerCase(Locale.ROOT);
+        return ENDS.keySet().stream().anyMatch(name::endsWith);
+    }
+
+    /** Whether a file is Parquet by its extension or, if that indicates no format, by its first and last bytes. Hive writes no extension. */
+    public static boolean isParquet(Path file) throws IOException {
+        if (file.equals(STANDARD_INPUT) || !Files.isRegularFile(file) || !Files.isReadable(file)) {
+            return false;
+        }
+        if (hasFormatInName(file)) {
+            return formatOfName(file) == RowFormat.PARQUET;
+        }
+        long between = Files.size(file) - 2L * PARQUET_MAGIC.length;
+        try (InputStream in = Files.newInputStream(file)) {
+            if (between <= 0 || !Arrays.equals(in.readNBytes(PARQUET_MAGIC.length), PARQUET_MAGIC)) {
+                return false;
+            }
+            in.skipNBytes(between);
+            return Arrays.equals(in.readNBytes(PARQUET_MAGIC.length), PARQUET_MAGIC);
+        }
+    }
+
+    /** Guesses the format from the content: JSON starts with a bracket, TSV has a tab in its first line, and anything else is CSV. */
+    static RowFormat formatOfContent(InputBytes text) throws IOException {
+        String head = new String(text.head(InputBytes.BUFFER_BYTES), UTF_8).strip();
+        if (head.startsWith("{") || head.startsWith("[")) {
+            return RowFormat.JSON_LINES;
+        }
+        return head.lines().findFirst().orElse("").contains("\t") ? RowFormat.TSV : RowFormat.CSV;
+    }
+
+    /** Opens a file. */
+    public static RowSource open(RowFormat format, Path file, ReadOptions options) throws IOException {
+        return open(format, file, ReadContext.of(options));
+    }
+
+    static RowSource open(RowFormat format, Path file, ReadContext context) throws IOException {
+        return format == RowFormat.PARQUET
+                ? ParquetRows.open(file, context)
+                : open(format, InputBytes.open(file, context.options().encoding()), context);
+    }
+
+    /**
+     * Reads rows from a stream. Closing the source closes the stream.
+     *
+     * @param name used in error messages
+     * @param bytesTotal 0 if unknown
+     */
+    public static RowSource open(RowFormat format, InputStream in, String name, long bytesTotal, ReadOptions options)
+            throws IOException {
+        return open(format, in, name, bytesTotal, ReadContext.of(options));
+    }
+
+    static RowSource open(RowFormat format, InputStream in, String name, long bytesTotal, ReadContext context)
+            throws IOException {
+        if (format == RowFormat.PARQUET) {
+            in.close();
+            throw new IOException(name + ": Parquet input must be a regular file, because its metadata is at the end");
+        }
+        return open(
+                format, InputBytes.open(in, name, bytesTotal, context.options().encoding()), context);
+    }
+
+    /** Opens a file whose format was inferred from its name, and so may be wrong. */
+    static RowSource openAsNamed(RowFormat format, Path file, ReadContext context) throws IOException {
+        return format == RowFormat.PARQUET
+                ? open(format, file, context)
+                : openAsGuessed(format, InputBytes.open(file, context.options().encoding()), context);
+    }
+
+    /** Opens an input whose format was guessed rather than specified. */
+    static RowSource openAsGuessed(RowFormat format, InputBytes in, ReadContext context) {
+        return open(format, in, false, context);
+    }
+
+    static RowSource open(RowFormat format, InputBytes in, ReadContext context) {
+        return open(format, in, true, context);
+    }
+
+    private static RowSource open(RowFormat format, InputBytes in, boolean isSure, ReadContext context) {
+        return format == RowFormat.JSON_LINES
+                ? new JsonRows(in, context)
+                : new DelimitedRows(in, format, isSure, context);
+    }
+
+    /** The shortest relative TTL among the rows read from a source of {@link #openAll}; 0 if none has one. */
+    public static long shortestTtlSeconds(RowSource rows) {
+        return ((InputFiles) rows).shortestTtlSeconds();
+    }
+
+    /** True if rows were read from a source that this class opened, and all of them have expired. */
+    public static boolean hasOnlyExpiredRows(RowSource rows, long nowWallMs) {
+        return rows instanceof InputFiles files && files.hasOnlyExpiredRows(nowWallMs);
+    }
+}

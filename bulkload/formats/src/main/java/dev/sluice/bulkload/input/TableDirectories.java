@@ -1,0 +1,103 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.input.column.InputFindings;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses directories whose files are not the data's current rows, because a log decides which files and rows count. */
+final class TableDirectories {
+    private static final Pattern HIVE_TRANSACTION =
+            Pattern.compile("(base_[0-9]{7,}|(delete_)?delta_[0-9]{7,}_[0-9]{7,}(_[0-9]{4})?)(_v[0-9]+)?");
+
+    private final InputFindings findings;
+    private final Set<Path> checked = new HashSet<>();
+
+    TableDirectories(InputFindings findings) {
+        this.findings = findings;
+    }
+
+    /** @param export code that writes the current snapshot */
+    private record Table(String kind, String export) {
+        static String withSpark(String format) {
+            return "spark.read.format(\"" + format + "\").load(<table>).write.parquet(<new directory>)";
+        }
+    }
+
+    /** Throws if a directory or a Parquet file is part of a table above it. Other files there are not table data. */
+    void requireOutsideTables(Path path, Path real) throws IOException {
+        if (!Files.isDirectory(real) && !RowReaders.isParquet(real)) {
+            return;
+        }
+        for (Path above = real.getParent(); above != null && checked.add(above); above = above.getParent()) {
+            Table table = tableAt(above);
+            if (table != null) {
+                throw refusal(path + ": is part of " + table.kind + " table at " + above, table);
+            }
+        }
+    }
+
+    /** Throws if the directory is a table, or the output of an unfinished job. */
+    void requirePlain(Path directory) throws IOException {
+        Table table = tableAt(directory);
+        if (table != null) {
+            throw refusal(directory + ": is " + table.kind + " table", table);
+        }
+        Path name = directory.getFileName();
+        if (name != null && HIVE_TRANSACTION.matcher(name.toString()).matches()) {
+            throw new IOException(directory + ": is part of a transactional Hive table, whose files include deleted and"
+                    + " uncommitted rows: export it with INSERT OVERWRITE DIRECTORY '<new directory>' STORED AS PARQUET"
+                    + " SELECT * FROM <table>, and build from the new directory");
+        }
+        if (Files.isDirectory(directory.resolve("_temporary/0")) && !Files.exists(directory.resolve("_SUCCESS"))) {
+            throw new IOException(
+                    directory + ": has _temporary/0 but no _SUCCESS, so the Spark or Hadoop job that writes"
+                            + " it is running or has failed: wait for the job or rerun it; if the files are complete, delete"
+                            + " _temporary");
+        }
+        if (Files.isDirectory(directory.resolve("_spark_metadata"))) {
+            findings.warn(
+                    "streaming output",
+                    directory + " is the output of a Spark streaming query: all its files were read, including any"
+                            + " that failed tasks left and _spark_metadata does not list");
+        }
+    }
+
+    private static @Nullable Table tableAt(Path directory) throws IOException {
+        if (Files.isDirectory(directory.resolve("_delta_log"))) {
+            return new Table(
+                    "a Delta Lake",
+                    Table.withSpark("delta") + " or polars.read_delta(<table>).write_parquet(<new file>)");
+        }
+        if (Files.isDirectory(directory.resolve(".hoodie"))) {
+            return new Table("an Apache Hudi", Table.withSpark("hudi"));
+        }
+        if (has(directory.resolve("metadata"), "{v[0-9]*,[0-9]*-*}.metadata.json{,.gz}")) {
+            return new Table("an Apache Iceberg", Table.withSpark("iceberg"));
+        }
+        if (has(directory.resolve("snapshot"), "snapshot-[0-9]*")
+                && has(directory.resolve("schema"), "schema-[0-9]*")) {
+            return new Table("an Apache Paimon", Table.withSpark("paimon"));
+        }
+        return null;
+    }
+
+    private static boolean has(Path directory, String glob) throws IOException {
+        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
+            return false;
+        }
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
+            return entries.iterator().hasNext();
+        }
+    }
+
+    private static IOException refusal(String what, Table table) {
+        return new IOException(what + ", whose files include deleted and overwritten rows: export the current snapshot,"
+                + " e.g. with " + table.export + ", and build from the result");
+    }
+}

@@ -1,0 +1,33 @@
+package dev.sluice.bulkload.input.column;
+
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.ReadOptions;
+import java.util.List;
+
+/**
+ * What the reader of one file needs besides the file.
+ *
+ * @param directories the columns that the file's directories add to its rows
+ * @param expiry shared by all files of a build
+ * @param findings shared by all files of a build
+ * @param isLast true if no file follows
+ */
+public record ReadContext(
+        ReadOptions options,
+        DirectoryColumns directories,
+        ExpiryParser expiry,
+        InputFindings findings,
+        boolean isLast) {
+    /** The context of a file that is read on its own. */
+    public static ReadContext of(ReadOptions options) {
+        return new ReadContext(options, DirectoryColumns.NONE, new ExpiryParser(), new InputFindings(), true);
+    }
+
+    public Columns columns() {
+        return options.columns();
+    }
+
+    public List<String> warnings(long nowWallMs) {
+        return findings.warnings(expiry, nowWallMs);
+    }
+}

@@ -1,0 +1,357 @@
+package dev.sluice.bulkload.input.delimited;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.DeleteFlag;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.text.ByteSearch;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
+import dev.sluice.bulkload.input.text.RecordReader;
+import dev.sluice.bulkload.input.text.TextSlices;
+import dev.sluice.common.view.CountFormat;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads rows from delimited text. Every row must have as many fields as the first. Blank rows and repeated headers are skipped. */
+public final class DelimitedRows implements BlockSource {
+    private static final byte[] EMPTY = new byte[0];
+
+    /** A quote that stays open for more lines is treated as literal text. */
+    private static final int LINES_OF_QUOTE_MAX = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DelimitedRows.class);
+
+    private final InputBytes in;
+    private final RowFormat format;
+    private final boolean isSure;
+    private final ReadOptions options;
+    private final ReadContext context;
+    private byte @Nullable [] firstOfHeader;
+    private BooleanSupplier isHeader = () -> false;
+
+    /** True for the output of an export, whose layout is not in doubt. */
+    private boolean isExport;
+
+    private @Nullable RecordReader records;
+    private @Nullable TableLayout form;
+    private @Nullable FieldDecoder decoder;
+    /** Line of an unclosed quote in an earlier row's last column, while the quoting style is unknown; 0 if there is none. */
+    private long openQuoteLine;
+
+    /** False if the fast path cannot read this input. */
+    private boolean maySlice = true;
+
+    private boolean hasBegun;
+
+    /** @param isSure false if the format was guessed from the file's name or content */
+    public DelimitedRows(InputBytes in, RowFormat format, boolean isSure, ReadContext context) {
+        this.isSure = isSure;
+        this.in = in;
+        this.format = format;
+        this.options = context.options();
+        this.context = context;
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        TableLayout known = form == null ? begin() : form;
+        RecordReader reader = records;
+        FieldDecoder fields = decoder;
+        if (known == null || reader == null || fields == null) {
+            return null;
+        }
+        if (!hasBegun) {
+            hasBegun = true;
+            if (known.places().ttl() == ColumnIndexes.NONE
+                    && !options.columns().expireAt().isEmpty()) {
+                context.expiry().onNoExpiryColumn(known.names());
+            }
+        }
+        do {
+            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && reader.isSame(PostgresCopyDecoder.END))) {
+                return null;
+            }
+        } while (isBlankOrHeader(reader, known));
+        if (reader.fieldCount() != known.columnCount()) {
+            requireNoOpenQuote(reader, known);
+            throw new BadRowException(
+                    line(),
+                    CountFormat.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                            + " as in the first row" + reader.extent() + adviceOnQuotes(reader, fields)
+                            + adviceOnEscapes(reader, fields));
+        }
+        if (fields.isUnsureOfQuotes()) {
+            trackOpenQuote(reader);
+        }
+        if (line() == known.unitsLine() && !isExport) {
+            throw new BadRowException(
+                    line(),
+                    "looks like units or separator lines under the header, not data: remove the line, or use"
+                            + " --max-errors=1 to skip it; if it is data, move it further down");
+        }
+        ColumnIndexes places = known.places();
+        byte[] hashKey = fields.field(places.hashKey());
+        byte[] sortKey = fields.field(places.sortKey());
+        if (DeleteFlag.isSet(line(), fields.field(places.delete()))) {
+            return DeleteFlag.row(context.expiry(), line(), hashKey, sortKey);
+        }
+        if (places.value() == ColumnIndexes.NONE) {
+            throw DeleteFlag.noValue(line());
+        }
+        byte[] value = fields.field(places.value());
+        byte[] expiry = fields.field(places.ttl());
+        return context.expiry()
+                .row(
+                        line(),
+                        hashKey,
+                        sortKey,
+                        value == null ? EMPTY : value,
+                        expiry == null ? "" : new String(expiry, UTF_8),
+                        places.isExpireAt());
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        TableLayout known = form;
+        RecordReader reader = records;
+        if (known == null
+                || reader == null
+                || openQuoteLine > 0
+                || reader.isInRecord()
+                || reader.linesRead() < known.unitsLine()) {
+            return null;
+        }
+        slice(known, reading, 2 * reading.threads());
+        TextSlices.Rows rows = in.nextRows();
+        if (rows == null) {
+            return null;
+        }
+        reader.setLinesRead(reader.linesRead() + rows.lines());
+        return rows.block();
+    }
+
+    /** Finds the layout and starts parsing. This touches nothing that files share, so any thread may call it before the first row. */
+    public void readAhead(BlockReading reading, int slicesAhead) throws IOException {
+        // A long first row would take more memory than a file gets before its turn.
+        byte[] head = in.head(InputBytes.BUFFER_BYTES);
+        if (head.length < InputBytes.BUFFER_BYTES
+                || ByteSearch.indexOfEither((byte) '\n', (byte) '\r', head, 0, head.length) < head.length) {
+            TableLayout known = begin();
+            if (known != null) {
+                slice(known, reading, slicesAhead);
+            }
+        }
+    }
+
+    private void slice(TableLayout known, BlockReading reading, int slicesAhead) {
+        FieldDecoder fields = decoder;
+        if (!maySlice || in.isSliced() || fields == null) {
+            return;
+        }
+        try {
+            maySlice = !isExport
+                    && FastLineParser.canRead(known)
+                    && in.slice(
+                            new FastLineParser(known, firstOfHeader, fields, reading, context.expiry()),
+                            reading,
+                            slicesAhead);
+        } catch (BadRowException e) {
+            LOG.debug("every row is bad, and will be reported", e);
+            maySlice = false;
+        }
+    }
+
+    @Override
+    public long line() {
+        return records == null ? 0 : records.line();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return records == null ? EMPTY : records.raw();
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        in.requireUndamaged();
+    }
+
+    @Override
+    public Map<String, String> description() {
+        Map<String, String> description = in.describe(format.name().toLowerCase(Locale.ROOT));
+        if (form != null) {
+            description.put("delimiter", TableSample.formatForMessage((char)
+                    form.records().delimiter()));
+            description.put("quotes", form.records().hasQuotes() ? "yes" : "no");
+            description.put("header", form.names().isEmpty() ? "no" : "yes");
+            description.putAll(form.places().describe(form.allNames()));
+        }
+        return description;
+    }
+
+    @Override
+    public List<String> warnings(long nowWallMs) {
+        return context.warnings(nowWallMs);
+    }
+
+    @Override
+    public long bytesRead() {
+        return in.bytesRead();
+    }
+
+    @Override
+    public long bytesTotal() {
+        return in.bytesTotal();
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private boolean hasNext(RecordReader reader, TableLayout known) throws IOException, BadRowException {
+        if (reader.skipRestOfLongRecord()) {
+            requireOneRow(reader, known);
+        }
+        boolean hasNext;
+        try {
+            hasNext = reader.next();
+        } catch (BadRowException e) {
+            requireOneRow(reader, known);
+            throw e;
+        }
+        requireOneRow(reader, known);
+        return hasNext;
+    }
+
+    /** Two stray quotes can look like one multi-line field, which would silently swallow the rows between them. */
+    private void requireOneRow(RecordReader reader, TableLayout known) throws IOException {
+        if (!isExport && options.hasQuotes().isEmpty() && reader.mayHoldRows(known.columnCount())) {
+            in.requireUndamaged();
+            throw new IOException(in.name() + ": line " + reader.line() + ": a quoted field extends to line "
+                    + reader.lastLine()
+                    + ", but these lines look like separate rows: fix the quotes on both lines, or use"
+                    + " --quotes if it is one row, or --no-quotes if quotes are data");
+        }
+    }
+
+    private boolean isBlankOrHeader(RecordReader reader, TableLayout known) {
+        return (known.columnCount() > 1 && format != RowFormat.MYSQL && reader.isBlank()) || isHeader.getAsBoolean();
+    }
+
+    /** Fails if this line may continue the last column of an earlier row, which has already been returned without it. */
+    private void requireNoOpenQuote(RecordReader reader, TableLayout known) throws IOException {
+        if (openQuoteLine > 0) {
+            in.requireUndamaged();
+            throw new IOException(in.name() + ": line " + openQuoteLine
+                    + ": the last column begins with a double quote that is not closed on that line, and line " + line()
+                    + " has " + CountFormat.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
+                    + ": use --quotes if fields are quoted and may span lines, or --no-quotes if" + " quotes are data");
+        }
+    }
+
+    private void trackOpenQuote(RecordReader reader) {
+        if (reader.isQuoteOpen()) {
+            openQuoteLine = line();
+        } else if (openQuoteLine > 0 && (line() - openQuoteLine > LINES_OF_QUOTE_MAX || reader.hasQuote())) {
+            if (hasClosingQuote(reader)) {
+                context.findings()
+                        .warn(
+                                "quotes",
+                                in.name() + ": lines " + openQuoteLine + " to " + line()
+                                        + " were stored as separate rows, but their quotes look like one field that spans"
+                                        + " them: use --quotes if it is one row, or --no-quotes if quotes are data");
+            }
+            openQuoteLine = 0;
+        }
+    }
+
+    /** Whether a field ends with a quote that pairs with none in the field. */
+    private static boolean hasClosingQuote(RecordReader reader) {
+        return IntStream.range(0, reader.fieldCount())
+                .mapToObj(i -> new String(reader.field(i), UTF_8))
+                .anyMatch(field -> field.endsWith("\"")
+                        && field.chars().filter(c -> c == '"').count() % 2 == 1);
+    }
+
+    /** Suggests a quoting option, because the wrong column count may come from a delimiter or line break inside quotes. */
+    private String adviceOnQuotes(RecordReader reader, FieldDecoder fields) {
+        for (int i = 0; i < reader.fieldCount(); i++) {
+            if (fields.hasBlankBeforeQuote(i)) {
+                return "; column " + (i + 1) + FieldDecoder.BLANK_BEFORE_QUOTE;
+            }
+        }
+        if (fields.isUnsureOfQuotes()) {
+            for (int i = 0; i < reader.fieldCount(); i++) {
+                byte[] field = reader.field(i);
+                if (field.length > 0 && field[0] == '"') {
+                    return "; column " + (i + 1) + " begins with a double quote: use --quotes if fields are quoted";
+                }
+            }
+        }
+        return "";
+    }
+
+    private String adviceOnEscapes(RecordReader reader, FieldDecoder fields) {
+        for (int i = 0; i < reader.fieldCount() && format != RowFormat.MYSQL; i++) {
+            byte[] field = reader.field(i);
+            if (field.length > 0 && field[field.length - 1] == '\\') {
+                return "; column " + (i + 1) + " ends with a backslash: if MySQL wrote the file, use "
+                        + fields.mysqlOptions();
+            }
+        }
+        return "";
+    }
+
+    private @Nullable TableLayout begin() throws IOException {
+        TableLayout found;
+        try {
+            found = TableLayout.find(in, format, options, context.directories());
+        } catch (IOException e) {
+            in.requireUndamaged();
+            throw e;
+        }
+        if (found == null) {
+            return null;
+        }
+        RecordReader reader = new RecordReader(in, found.records());
+        for (int i = 0; i < found.rowsAbove(); i++) {
+            skip(reader);
+        }
+        if (!found.names().isEmpty()) {
+            firstOfHeader = reader.field(0);
+            isHeader = reader.sameFieldsTest();
+        }
+        records = reader;
+        form = found;
+        isExport = found.names().contains(CellEncoding.COLUMN);
+        decoder = new FieldDecoder(in.name(), reader, found, format, isSure, context);
+        return found;
+    }
+
+    /** Title lines above the header may be malformed. */
+    private static void skip(RecordReader reader) throws IOException {
+        try {
+            reader.next();
+        } catch (BadRowException e) {
+            LOG.debug("skipping a malformed line above the header", e);
+        }
+    }
+}

@@ -1,0 +1,246 @@
+package dev.sluice.bulkload.input.delimited;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.ColumnName;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.InputFindings;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
+import dev.sluice.bulkload.input.text.RecordReader;
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes the fields of a delimited record according to its format, and rejects fields that could mean two things. */
+final class FieldDecoder {
+    static final String BLANK_BEFORE_QUOTE =
+            " has a space before its opening quote: use --skip-blanks, or --no-skip-blanks if both are data";
+
+    private static final byte[] EMPTY = new byte[0];
+    private static final byte[] NULL_WORD = "NULL".getBytes(UTF_8);
+
+    private final String inputName;
+    private final RecordReader reader;
+    private final TableLayout layout;
+    private final RowFormat format;
+    private final boolean isSure;
+    private final ReadOptions options;
+    private final InputFindings findings;
+
+    /** Index of {@link CellEncoding#COLUMN}, or -1. */
+    private final int encodingColumn;
+
+    /** @param isSure false if the format was guessed from the file's name or content */
+    FieldDecoder(
+            String inputName,
+            RecordReader reader,
+            TableLayout layout,
+            RowFormat format,
+            boolean isSure,
+            ReadContext context) {
+        this.inputName = inputName;
+        this.reader = reader;
+        this.layout = layout;
+        this.format = format;
+        this.isSure = isSure;
+        this.options = context.options();
+        this.findings = context.findings();
+        this.encodingColumn = layout.names().indexOf(CellEncoding.COLUMN);
+    }
+
+    /** Returns a column of the reader's current record, or null if it is null. */
+    byte @Nullable [] field(int index) throws BadRowException {
+        if (index == ColumnIndexes.WHOLE_ROW) {
+            return wholeRow();
+        }
+        if (index == ColumnIndexes.NONE) {
+            return EMPTY;
+        }
+        if (index >= layout.columnCount()) {
+            return layout.directories()
+                    .columns()
+                    .get(index - layout.columnCount())
+                    .bytes();
+        }
+        byte[] field = reader.field(index);
+        if (encodingColumn >= 0 && reader.field(encodingColumn).length > 0) {
+            List<String> names = layout.names();
+            return CellEncoding.decode(
+                    field,
+                    names.get(index),
+                    new String(reader.field(encodingColumn), UTF_8),
+                    names::contains,
+                    reader.line());
+        }
+        if (hasBlankBeforeQuote(index)) {
+            throw new BadRowException(reader.line(), "column " + (index + 1) + BLANK_BEFORE_QUOTE);
+        }
+        if (format == RowFormat.POSTGRES) {
+            return postgres(field);
+        }
+        if (format == RowFormat.MYSQL) {
+            if (PostgresCopyDecoder.isNull(field)
+                    || (layout.records().hasQuotes() && !reader.isInQuotes(index) && Arrays.equals(field, NULL_WORD))) {
+                return null;
+            }
+            field = MysqlText.decode(field);
+        } else if (!isSure) {
+            requireNoNullMarker(field, index);
+            checkForEscapes(field);
+        }
+        requireUnambiguousQuoting(field);
+        return options.hasBytea() ? PostgresCopyDecoder.bytea(field, reader.line()) : field;
+    }
+
+    /** Detects a space before a quote. A writer that quotes fields would have quoted such a field, so the space is probably padding. */
+    boolean hasBlankBeforeQuote(int index) {
+        return options.skipsBlanks().isEmpty() && layout.records().hasQuotes() && reader.hasBlankBeforeQuote(index);
+    }
+
+    /** Whether the quoting style of a TSV input is unknown: no option sets it, and the first rows have no quoted fields. */
+    boolean isUnsureOfQuotes() {
+        return format == RowFormat.TSV
+                && options.hasQuotes().isEmpty()
+                && !layout.records().hasQuotes();
+    }
+
+    /** Whether a backslash is special anywhere in a record. */
+    boolean hasEscapes() {
+        return format == RowFormat.POSTGRES || format == RowFormat.MYSQL || options.hasBytea();
+    }
+
+    /** Whether the format was guessed, so that fields that look escaped are rejected or reported. */
+    boolean mayHaveEscapes() {
+        return !isSure;
+    }
+
+    /** The options that read this input as MySQL's. */
+    String mysqlOptions() {
+        return "--format=mysql" + delimiterOption();
+    }
+
+    private String delimiterOption() {
+        char delimiter = (char) layout.records().delimiter();
+        return delimiter == '\t' ? "" : " --delimiter='" + TableSample.formatForMessage(delimiter) + "'";
+    }
+
+    private byte @Nullable [] postgres(byte[] field) throws BadRowException {
+        if (PostgresCopyDecoder.isNull(field)) {
+            return null;
+        }
+        int backslashes = 0;
+        while (backslashes < field.length && field[field.length - 1 - backslashes] == '\\') {
+            backslashes++;
+        }
+        if (backslashes % 2 == 1) {
+            throw new BadRowException(
+                    reader.line(),
+                    "a field ends with a backslash, which COPY never writes: for INTO OUTFILE, use " + mysqlOptions());
+        }
+        byte[] decoded = PostgresCopyDecoder.decode(field);
+        return options.hasByteaAsText() ? decoded : PostgresCopyDecoder.bytea(decoded, reader.line());
+    }
+
+    /** The record as written, followed by the directory columns in the same syntax. */
+    private byte[] wholeRow() throws BadRowException {
+        if (layout.directories().isEmpty()) {
+            return reader.raw();
+        }
+        ByteArrayOutputStream row = new ByteArrayOutputStream();
+        row.writeBytes(reader.raw());
+        row.writeBytes(directoryFields());
+        return row.toByteArray();
+    }
+
+    /** What the directory columns append to a whole row. */
+    byte[] directoryFields() throws BadRowException {
+        ByteArrayOutputStream row = new ByteArrayOutputStream();
+        for (DirectoryColumns.Column column : layout.directories().columns()) {
+            row.write(layout.records().delimiter());
+            row.writeBytes(encode(column).getBytes(UTF_8));
+        }
+        return row.toByteArray();
+    }
+
+    private String encode(DirectoryColumns.Column column) throws BadRowException {
+        String value = column.value();
+        String delimiter = String.valueOf((char) layout.records().delimiter());
+        if (format == RowFormat.POSTGRES || format == RowFormat.MYSQL) {
+            return value == null
+                    ? "\\N"
+                    : value.replace("\\", "\\\\")
+                            .replace("\n", "\\n")
+                            .replace("\r", "\\r")
+                            .replace("\t", "\\t")
+                            .replace(delimiter, "\\" + delimiter);
+        }
+        if (value == null) {
+            return "";
+        }
+        boolean hasSeparator = value.contains(delimiter) || value.contains("\n") || value.contains("\r");
+        if (layout.records().hasQuotes()) {
+            return hasSeparator || value.contains("\"") ? '"' + value.replace("\"", "\"\"") + '"' : value;
+        }
+        if (hasSeparator) {
+            throw new BadRowException(
+                    reader.line(),
+                    "the directory column " + ColumnName.formatForMessage(column.name())
+                            + " contains the delimiter or a line break, so the whole row needs quoting: use --quotes");
+        }
+        return value;
+    }
+
+    /** Rejects an ambiguous null marker. In a CSV file, a quoted marker is accepted as text. */
+    private void requireNoNullMarker(byte[] field, int index) throws BadRowException {
+        if (!PostgresCopyDecoder.isNull(field) || (format == RowFormat.CSV && reader.isInQuotes(index))) {
+            return;
+        }
+        throw new BadRowException(
+                reader.line(),
+                "\\N is a database NULL marker: use --format=postgres" + delimiterOption() + " or " + mysqlOptions()
+                        + (format == RowFormat.TSV ? "" : ", plus --quotes if fields are quoted") + ", or "
+                        + literalOption());
+    }
+
+    /** {@code INTO OUTFILE} writes no header, so in a file with a header the backslashes are more likely data. */
+    private void checkForEscapes(byte[] field) throws BadRowException {
+        if (encodingColumn >= 0 || !MysqlText.looksEscaped(field, 0, field.length)) {
+            return;
+        }
+        String advice = "has backslashes that look like a database's escapes: use " + mysqlOptions()
+                + " or --format=postgres" + delimiterOption() + " to decode them, or " + literalOption();
+        if (layout.names().isEmpty()) {
+            throw new BadRowException(reader.line(), advice);
+        }
+        findings.warn("escapes", inputName + ": line " + reader.line() + " was stored as written, but " + advice);
+    }
+
+    private String literalOption() {
+        return (format == RowFormat.TSV ? "--format=tsv" : "--format=csv") + " if it is literal text";
+    }
+
+    /** Rejects TSV fields that could be either quoted or literal text. */
+    private void requireUnambiguousQuoting(byte[] field) throws BadRowException {
+        if (field.length > 0 && field[0] == '"' && isUnsureOfQuotes()) {
+            String text = new String(field, UTF_8);
+            if (Quotes.areDoubledIn(text)) {
+                throw new BadRowException(
+                        reader.line(),
+                        "has doubled quotes in a quoted field: use --quotes, or --no-quotes if quotes are data");
+            }
+            if (Quotes.areAround(text) && text.indexOf(',') >= 0) {
+                throw new BadRowException(
+                        reader.line(),
+                        "has quotes around a field with a comma, as in spreadsheet exports: use --quotes, or --no-quotes"
+                                + " if quotes are data");
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package dev.sluice.bulkload.input.delimited;
+
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.ColumnName;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.text.RecordSyntax;
+import dev.sluice.common.view.CountFormat;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Rejects tables whose layout is ambiguous, with a message that names the option that resolves it. */
+final class TableAmbiguityChecks {
+    private static final Logger LOG = LoggerFactory.getLogger(TableAmbiguityChecks.class);
+
+    /** Matches a number with a decimal comma, or prose with a space after each comma. */
+    private static final Pattern COMMAS_IN_FIELD = Pattern.compile("\\s*[-+]?[0-9.]*,[0-9]+\\s*|(?:[^,]++|, )*+");
+
+    private final String name;
+    private final TableSample head;
+    private final ReadOptions options;
+
+    TableAmbiguityChecks(String name, TableSample head, ReadOptions options) {
+        this.name = name;
+        this.head = head;
+        this.options = options;
+    }
+
+    /** @param candidates the delimiters that were tried */
+    void requireUnambiguous(TableLayout found, Set<Character> candidates) throws IOException {
+        requireNoBlanks(found);
+        requireNoCommasInFields(found);
+        requireColumns(found, candidates);
+    }
+
+    void requireHeader(List<SampleRow> above, SampleRow header, ColumnIndexes places) throws IOException {
+        requireNoTitle(header, places);
+        requireTitles(above, header, places);
+    }
+
+    /** Columns selected by number also match a title line, and the real header would then be read as a row. */
+    private void requireNoTitle(SampleRow row, ColumnIndexes places) throws IOException {
+        List<String> names = row.names();
+        if (names.size() > 1
+                && names.stream().skip(1).allMatch(String::isEmpty)
+                && places.hashKey() < names.size()
+                && !ColumnName.isSimilar(
+                        names.get(places.hashKey()), options.columns().hashKey())) {
+            throw new ColumnIndexes.UnclearHeaderException("'" + ColumnName.formatForMessage(names.get(0))
+                    + "' is the only field in its row and looks like a title: select the columns by name"
+                    + " instead of by number, or remove the title");
+        }
+    }
+
+    /** Lines above the header are skipped, so they must not look like rows. */
+    private void requireTitles(List<SampleRow> above, SampleRow header, ColumnIndexes places) throws IOException {
+        for (SampleRow row : above) {
+            // A single-cell title is not a row, even if the value is the whole row.
+            if (row.fields().size() == header.fields().size()
+                    && (row.filledCount() > 1 || row.fields().size() == 1)
+                    && row.isFilled(places.hashKey())
+                    && row.isFilled(places.value())) {
+                throw new ColumnIndexes.UnclearHeaderException("is the header, but line " + row.line()
+                        + " above it looks like data. Put the header first, or remove the lines above it");
+            }
+        }
+    }
+
+    /** A spreadsheet quotes whole rows when it saves a table that it did not split into columns on opening. */
+    void requireNoQuotesAroundRows() throws IOException {
+        for (SampleRow row : head.rows(RecordSyntax.LINES)) {
+            String line = row.field(0);
+            String[] columns = line.replace("\"", "").split(TableSample.ANY_DELIMITER, -1);
+            if (Quotes.areAround(line)
+                    && columns.length > 1
+                    && Arrays.stream(columns)
+                            .anyMatch(column -> ColumnName.isSimilar(
+                                    column, options.columns().hashKey()))) {
+                throw new IOException(name + ": line " + row.line() + ": the entire row is quoted, so it forms a single"
+                        + " column: remove the outer quotes, and replace doubled quotes with single ones");
+            }
+        }
+    }
+
+    /** Spaces next to every delimiter could be either padding or data. */
+    private void requireNoBlanks(TableLayout found) throws IOException {
+        if (options.skipsBlanks().isPresent() || !options.hasHeader() || found.columnCount() == 1) {
+            return;
+        }
+        List<SampleRow> rows = head.rows(found.records()).stream()
+                .skip(Math.max(0, found.rowsAbove() - 1))
+                .filter(row -> row.fields().size() == found.columnCount() && !row.isBlank() && !UnitsRow.isLine(row))
+                .toList();
+        if (rows.size() > 1 && (haveBlanksAfterDelimiters(rows) || areSpacePadded(rows))) {
+            throw new IOException(name + ": line " + rows.get(0).line()
+                    + ": every delimiter has a space next to it: use --skip-blanks if the spaces are padding, or"
+                    + " --no-skip-blanks if they are data");
+        }
+    }
+
+    /** Quoted fields have no leading space even in a padded table, so one such space per row suffices. */
+    private static boolean haveBlanksAfterDelimiters(List<SampleRow> rows) {
+        return rows.get(0).fields().stream().skip(1).allMatch(name -> name.isEmpty() || name.startsWith(" "))
+                && rows.stream().allMatch(row -> row.blanksAfterDelimiters() > 0);
+    }
+
+    /** Whether the columns are space-padded to a fixed width, as database tools print them. The last column may be unpadded. */
+    private static boolean areSpacePadded(List<SampleRow> rows) {
+        int columns = rows.get(0).fields().size() - 1;
+        return IntStream.range(0, columns).allMatch(column -> hasOneWidth(rows, column))
+                && IntStream.range(0, columns)
+                        .anyMatch(column -> rows.stream()
+                                .skip(1)
+                                .anyMatch(row -> row.fields().get(column).endsWith(" ")));
+    }
+
+    private static boolean hasOneWidth(List<SampleRow> rows, int column) {
+        return rows.stream()
+                        .mapToInt(row -> row.fields().get(column).length())
+                        .distinct()
+                        .count()
+                == 1;
+    }
+
+    /** A single-column table that has several columns under another delimiter most likely uses that delimiter. */
+    private void requireColumns(TableLayout found, Set<Character> candidates) throws IOException {
+        if (found.columnCount() > 1 || options.delimiter().isPresent()) {
+            return;
+        }
+        for (char other : candidates) {
+            List<SampleRow> rows = head.rows(head.syntax(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+            if (count > 1
+                    && rows.size() > 1
+                    && rows.stream().allMatch(row -> row.fields().size() == count)) {
+                throw new IOException(name + ": has one column, or " + count + " with '"
+                        + TableSample.formatForMessage(other)
+                        + "' as the delimiter: use --delimiter='" + TableSample.formatForMessage(other)
+                        + "', or --delimiter='"
+                        + TableSample.formatForMessage((char) found.records().delimiter()) + "' for one column");
+            }
+        }
+    }
+
+    /** Without a header, a comma could be a delimiter, or part of prose or of a number such as 1,5. */
+    private void requireNoCommasInFields(TableLayout found) throws IOException {
+        if (options.hasHeader()
+                || options.delimiter().isPresent()
+                || head.declaredDelimiter().isPresent()
+                || found.records().delimiter() != ',') {
+            return;
+        }
+        for (char other : TableSample.DELIMITERS) {
+            List<SampleRow> rows = head.rows(head.syntax(other)).stream()
+                    .filter(row -> !row.isBlank())
+                    .toList();
+            if (other != ',' && isTableWithCommas(rows)) {
+                int count = rows.get(0).fields().size();
+                throw new IOException(name + ": line " + rows.get(0).line() + ": has "
+                        + CountFormat.of(found.columnCount(), "column") + " with ',' as the delimiter, or " + count
+                        + " with '"
+                        + TableSample.formatForMessage(other)
+                        + "' as the delimiter and commas in the fields: use --delimiter='"
+                        + TableSample.formatForMessage(other)
+                        + "', or --delimiter=','");
+            }
+        }
+    }
+
+    private boolean isTableWithCommas(List<SampleRow> rows) {
+        int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+        if (count <= 1 || rows.stream().anyMatch(row -> row.fields().size() != count)) {
+            return false;
+        }
+        try {
+            int hashKey = ColumnIndexes.numbered(options.columns(), count, DirectoryColumns.NONE)
+                    .hashKey();
+            return rows.stream()
+                    .allMatch(row -> row.fields().get(hashKey).indexOf(',') < 0
+                            && row.fields().stream()
+                                    .allMatch(field -> field.indexOf(',') < 0
+                                            || COMMAS_IN_FIELD.matcher(field).matches()));
+        } catch (IOException e) {
+            LOG.debug("the input cannot be parsed with another delimiter", e);
+            return false;
+        }
+    }
+}

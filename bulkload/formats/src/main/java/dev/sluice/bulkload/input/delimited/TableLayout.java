@@ -1,0 +1,219 @@
+package dev.sluice.bulkload.input.delimited;
+
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.ColumnName;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.RecordReader;
+import dev.sluice.bulkload.input.text.RecordSyntax;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The layout of a delimited table, detected from its start. Real inputs vary in delimiters and line ends, and may have titles above the
+ * header. The format's standard syntax is tried first; another is used only if the columns cannot be found with it.
+ *
+ * @param rowsAbove rows before the first data row, including the header
+ * @param columnCount number of columns in the header or the first data row
+ * @param names the column names; empty without a header
+ * @param unitsLine line number of a units or ruler row directly below the header; 0 if there is none
+ * @param directories the columns that follow the table's own
+ */
+public record TableLayout(
+        RecordSyntax records,
+        int rowsAbove,
+        int columnCount,
+        ColumnIndexes places,
+        List<String> names,
+        long unitsLine,
+        DirectoryColumns directories) {
+    private static final Logger LOG = LoggerFactory.getLogger(TableLayout.class);
+
+    /** Returns null for an input without any row. */
+    public static @Nullable TableLayout find(
+            InputBytes in, RowFormat format, ReadOptions options, DirectoryColumns directories) throws IOException {
+        TableSample head = new TableSample(in, InputBytes.BUFFER_BYTES, format, options);
+        if (!head.hasRows()) {
+            // Retry with a sample large enough for a first row of the maximum size.
+            head = new TableSample(in, InputBytes.BUFFER_BYTES + RecordReader.RECORD_BYTES_MAX, format, options);
+            if (head.isTruncated() && !head.hasRows()) {
+                throw new IOException(in.name() + ": " + head.faultOfFirstRow());
+            }
+        }
+        return new Search(in.name(), head, format, options, directories).find();
+    }
+
+    /** The names of all columns, including those of directories. Without a header, the table's own are empty. */
+    List<String> allNames() {
+        return directories.appendedTo(names.isEmpty() ? Collections.nCopies(columnCount, "") : names);
+    }
+
+    /** Whether rows take anything from the directories. */
+    boolean usesDirectories() {
+        int last = Math.max(Math.max(places.hashKey(), places.sortKey()), Math.max(places.value(), places.ttl()));
+        return Math.max(last, places.delete()) >= columnCount
+                || (places.value() == ColumnIndexes.WHOLE_ROW && !directories.isEmpty());
+    }
+
+    private static final class Search {
+        private final String name;
+        private final TableSample head;
+        private final RowFormat format;
+        private final ReadOptions options;
+        private final TableAmbiguityChecks doubts;
+        private int widest;
+        private final DirectoryColumns directories;
+
+        /** Why the columns were not found in the widest row. */
+        private @Nullable IOException problem;
+
+        /** The first malformed row that may be the header. */
+        private @Nullable IOException malformed;
+
+        /** True if some delimiter yields a plausible header, so that the errors of other delimiters mean nothing. */
+        private boolean hasWellFormedHeader;
+
+        Search(String name, TableSample head, RowFormat format, ReadOptions options, DirectoryColumns directories) {
+            this.directories = directories;
+            this.name = name;
+            this.head = head;
+            this.format = format;
+            this.options = options;
+            this.doubts = new TableAmbiguityChecks(name, head, options);
+        }
+
+        @Nullable
+        TableLayout find() throws IOException {
+            Set<Character> candidates = new LinkedHashSet<>();
+            if (options.delimiter().isPresent()) {
+                candidates.add(options.delimiter().get());
+            } else if (head.declaredDelimiter().isPresent()) {
+                candidates.add(head.declaredDelimiter().get());
+            } else {
+                if (format == RowFormat.MYSQL) {
+                    head.consistentDelimiter().ifPresent(candidates::add);
+                }
+                candidates.add(format == RowFormat.CSV ? ',' : '\t');
+                candidates.addAll(TableSample.DELIMITERS);
+            }
+            for (char delimiter : candidates) {
+                TableLayout found = find(head.syntax(delimiter));
+                if (found != null) {
+                    doubts.requireUnambiguous(found, candidates);
+                    return found;
+                }
+            }
+            IOException unread = malformed == null || hasWellFormedHeader ? problem : malformed;
+            if (unread != null) {
+                doubts.requireNoQuotesAroundRows();
+                requireNoOtherDelimiter(candidates);
+                throw unread;
+            }
+            return null;
+        }
+
+        private @Nullable TableLayout find(RecordSyntax form) throws IOException {
+            List<SampleRow> rows = head.rows(form);
+            int skipped = head.declaredDelimiter().isPresent() ? 1 : 0;
+            boolean isWellFormed = true;
+            for (int i = skipped; i < rows.size(); i++) {
+                SampleRow row = rows.get(i);
+                if (!row.fault().isEmpty()) {
+                    isWellFormed = false;
+                    if (malformed == null) {
+                        malformed = new IOException(name + ": line " + row.line() + ": " + row.fault());
+                    }
+                }
+                if (row.isBlank()) {
+                    continue;
+                }
+                int count = row.fields().size();
+                try {
+                    if (options.hasHeader() && !isCopyWithoutHeader(row)) {
+                        List<String> names = row.names();
+                        DirectoryColumns added = directories.without(names);
+                        ColumnIndexes places = ColumnIndexes.named(options.columns(), added.appendedTo(names));
+                        doubts.requireHeader(rows.subList(skipped, i), row, places);
+                        long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), places);
+                        return new TableLayout(form, i + 1, count, places, new PackedStrings(names), unitsLine, added);
+                    }
+                    return new TableLayout(
+                            form,
+                            skipped,
+                            count,
+                            ColumnIndexes.numbered(options.columns(), count, directories),
+                            List.of(),
+                            0,
+                            directories);
+                } catch (ColumnIndexes.UnclearHeaderException e) {
+                    throw new IOException(name + ": line " + row.line() + ": " + e.getMessage(), e);
+                } catch (IOException e) {
+                    hasWellFormedHeader |= isWellFormed && row.filledCount() > 1;
+                    if (count > widest) {
+                        widest = count;
+                        problem = new IOException(name + ": line " + row.line() + ": " + e.getMessage(), e);
+                    }
+                }
+                if (!options.hasHeader()) {
+                    return null;
+                }
+            }
+            return null;
+        }
+
+        /** Databases write a header only on request. A column's number says nothing about it, because the data may contain that number. */
+        private boolean isCopyWithoutHeader(SampleRow row) {
+            if (format != RowFormat.POSTGRES && format != RowFormat.MYSQL) {
+                return false;
+            }
+            Columns columns = options.columns();
+            return Stream.of(columns.hashKey(), columns.value(), columns.sortKey())
+                    .filter(column ->
+                            !column.isEmpty() && !column.equals(Columns.WHOLE_ROW) && !ColumnIndexes.isNumber(column))
+                    .filter(column -> !directories.names().contains(column))
+                    .limit(1)
+                    .noneMatch(column -> row.names().stream().anyMatch(name -> ColumnName.isSimilar(name, column)));
+        }
+
+        /** Characters that are common in text are never chosen as the delimiter, but are suggested if they yield consistent columns. */
+        private void requireNoOtherDelimiter(Set<Character> tried) throws IOException {
+            if (options.delimiter().isPresent() || head.declaredDelimiter().isPresent()) {
+                return;
+            }
+            int columns = widest;
+            for (char other : head.punctuation()) {
+                TableLayout found = tried.contains(other) ? null : findOrNull(head.syntax(other));
+                if (found != null
+                        && found.columnCount() > 1
+                        && found.columnCount() >= columns
+                        && head.hasSameColumns(found)) {
+                    SampleRow first = head.rows(found.records()).get(Math.max(0, found.rowsAbove() - 1));
+                    throw new IOException(name + ": line " + first.line() + ": has " + found.columnCount()
+                            + " columns with '"
+                            + TableSample.formatForMessage(other)
+                            + "' between them, which is not a standard delimiter: use"
+                            + " --delimiter='" + TableSample.formatForMessage(other) + "'");
+                }
+            }
+        }
+
+        private @Nullable TableLayout findOrNull(RecordSyntax form) {
+            try {
+                return find(form);
+            } catch (IOException e) {
+                LOG.debug("the input cannot be parsed with another delimiter", e);
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,247 @@
+package dev.sluice.bulkload.input.delimited;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.RecordReader;
+import dev.sluice.bulkload.input.text.RecordSyntax;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A sample from the start of a table, which can be parsed with different candidate delimiters. */
+public final class TableSample {
+    /** The delimiters that are detected automatically. Others are too common in text. */
+    static final List<Character> DELIMITERS = List.of(',', ';', '\t', '|');
+
+    public static final String ANY_DELIMITER = "[,;\t|]";
+
+    /** Never suggested as delimiters, because they occur in names, numbers, dates and paths. */
+    private static final String NO_DELIMITERS = "\"\r\n_-./@'";
+
+    private static final int ROWS_MAX = 20;
+    private static final int ROWS_TO_AN_ODD_ONE_MIN = 5;
+
+    private final InputBytes in;
+    private final byte[] head;
+    private final boolean isTruncated;
+    private final RowFormat format;
+    private final ReadOptions options;
+    private final byte lineEnd;
+    private final Optional<Character> declared;
+    private @Nullable RecordSyntax parsedSyntax;
+    private List<SampleRow> parsedRows = List.of();
+
+    TableSample(InputBytes in, int bytes, RowFormat format, ReadOptions options) throws IOException {
+        this.in = in;
+        this.head = in.head(bytes);
+        this.isTruncated = head.length == bytes;
+        this.format = format;
+        this.options = options;
+        this.lineEnd = lineEnd(head);
+        this.declared = declaredDelimiter(head);
+    }
+
+    /** False if the sample contains the whole input. */
+    boolean isTruncated() {
+        return isTruncated;
+    }
+
+    /** The delimiter declared by a first line like {@code sep=;}, a spreadsheet convention. */
+    Optional<Character> declaredDelimiter() {
+        return declared;
+    }
+
+    boolean hasRows() throws IOException {
+        List<SampleRow> samples = rowsWithDefaultDelimiter();
+        List<SampleRow> rows = samples.stream()
+                .filter(row -> row.fault().isEmpty() && !row.isBlank())
+                .toList();
+        Optional<SampleRow> first = samples.stream()
+                .filter(row -> !row.fault().isEmpty() || !row.isBlank())
+                .findFirst();
+        if (isTruncated && first.isPresent() && first.get().fault().startsWith(RecordReader.NOT_CLOSED)) {
+            // The first row may be an overlong quoted field. Accept only consistent rows in a table without a header.
+            return !options.hasHeader() && !rows.isEmpty() && haveSameColumns(rows);
+        }
+        return !rows.isEmpty();
+    }
+
+    /** Explains why a truncated sample has no rows. A quote that opens in the sample may close beyond it. */
+    String faultOfFirstRow() throws IOException {
+        Optional<SampleRow> first = rowsWithDefaultDelimiter().stream()
+                .filter(row -> !row.fault().isEmpty())
+                .findFirst();
+        if (first.isPresent() && first.get().fault().endsWith(RecordReader.TOO_MANY_COLUMNS)) {
+            return "line " + first.get().line() + ": " + first.get().fault();
+        }
+        return first.map(row -> "line " + row.line() + ": ").orElse("")
+                + "the first row exceeds the limit of " + RecordReader.RECORD_BYTES_MAX
+                + " bytes, or has an unclosed quote";
+    }
+
+    private List<SampleRow> rowsWithDefaultDelimiter() throws IOException {
+        return rows(syntax(options.delimiter().orElse(format == RowFormat.CSV ? ',' : '\t')));
+    }
+
+    /** Tolerates a few outliers, which may be bad rows. */
+    private static boolean haveSameColumns(List<SampleRow> rows) {
+        int count = rows.get(0).fields().size();
+        long oddRows = rows.stream().filter(row -> row.fields().size() != count).count();
+        return oddRows * ROWS_TO_AN_ODD_ONE_MIN <= rows.size();
+    }
+
+    /** Whether nearly all rows from the header on have the same number of columns. */
+    boolean hasSameColumns(TableLayout found) throws IOException {
+        return haveSameColumns(rows(found.records()).stream()
+                .skip(Math.max(0, found.rowsAbove() - 1))
+                .filter(row -> !row.isBlank())
+                .toList());
+    }
+
+    /** The first of tab and comma that gives all rows the same columns. MySQL writes no header, and does not escape the other one. */
+    Optional<Character> consistentDelimiter() throws IOException {
+        for (char delimiter : List.of('\t', ',')) {
+            List<SampleRow> rows = rows(syntax(delimiter));
+            int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
+            if (count > 1 && rows.stream().allMatch(row -> row.fields().size() == count)) {
+                return Optional.of(delimiter);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The punctuation characters in the sample, which are candidates for an unusual delimiter. */
+    List<Character> punctuation() {
+        BitSet found = new BitSet();
+        for (byte next : head) {
+            if (next > 0 && !Character.isLetterOrDigit(next) && NO_DELIMITERS.indexOf(next) < 0) {
+                found.set(next);
+            }
+        }
+        return found.stream().mapToObj(next -> (char) next).toList();
+    }
+
+    RecordSyntax syntax(char delimiter) throws IOException {
+        return syntax(delimiter, hasQuotes(delimiter), options.skipsBlanks().orElse(false));
+    }
+
+    private RecordSyntax syntax(char delimiter, boolean hasQuotes, boolean skipsBlanks) {
+        boolean isMysql = format == RowFormat.MYSQL;
+        return new RecordSyntax(
+                (byte) delimiter,
+                hasQuotes,
+                skipsBlanks,
+                isMysql ? MysqlText.lineEnd(head, delimiter) : lineEnd,
+                isMysql);
+    }
+
+    /** Detection asks for the same rows several times in a row. */
+    List<SampleRow> rows(RecordSyntax form) throws IOException {
+        if (parsedSyntax == null || !form.isSame(parsedSyntax)) {
+            parsedRows = parse(form);
+            parsedSyntax = form;
+        }
+        return parsedRows;
+    }
+
+    private List<SampleRow> parse(RecordSyntax form) throws IOException {
+        List<SampleRow> rows = new ArrayList<>();
+        InputBytes text = InputBytes.of(head);
+        try (RecordReader records = new RecordReader(text, form)) {
+            int fieldsKept = 0;
+            while (rows.size() < ROWS_MAX && fieldsKept <= RecordReader.COLUMNS_MAX) {
+                List<String> fields = new ArrayList<>();
+                String fault = "";
+                try {
+                    if (!records.next() || (isTruncated && text.peek() < 0)) {
+                        return rows;
+                    }
+                    for (int i = 0; i < records.fieldCount(); i++) {
+                        byte[] field = records.field(i);
+                        fields.add(field.length == 0 ? "" : new String(field, UTF_8));
+                    }
+                } catch (BadRowException e) {
+                    if (isTruncated && (records.isUnclosed() || text.peek() < 0)) {
+                        return rows;
+                    }
+                    fault = e.row().reason();
+                }
+                rows.add(new SampleRow(records.line(), fields, fault));
+                fieldsKept += fields.size();
+            }
+        }
+        return rows;
+    }
+
+    private static Optional<Character> declaredDelimiter(byte[] head) {
+        String first = new String(head, 0, Math.min(head.length, 16), UTF_8);
+        String line = first.replace("\"", "").lines().findFirst().orElse("");
+        return line.length() == 5 && line.startsWith("sep=") ? Optional.of(line.charAt(4)) : Optional.empty();
+    }
+
+    private boolean hasQuotes(char delimiter) throws IOException {
+        if (options.hasQuotes().isPresent()) {
+            return options.hasQuotes().get();
+        }
+        return switch (format) {
+            case CSV -> true;
+            case POSTGRES -> false;
+            case MYSQL -> isEnclosed(delimiter);
+            // In TSV, quotes are literal unless a spreadsheet wrote the file or the first rows look quoted.
+            default ->
+                delimiter != '\t' || !in.encoding().equals(UTF_8) || looksQuoted(rows(syntax(delimiter, false, false)));
+        };
+    }
+
+    /** MySQL's default is tabs without quotes, and other delimiters usually come with quotes. */
+    private boolean isEnclosed(char delimiter) throws IOException {
+        List<SampleRow> rows = rows(syntax(delimiter, false, false));
+        if (!MysqlText.looksEnclosed(rows)) {
+            return false;
+        }
+        if (delimiter == '\t' && rows.stream().allMatch(row -> row.fields().size() > 1)) {
+            throw new IOException(in.name() + ": its strings begin with a double quote: use --quotes if it was written"
+                    + " with ENCLOSED BY '\"', or --no-quotes if quotes are data");
+        }
+        return true;
+    }
+
+    private static boolean looksQuoted(List<SampleRow> rows) {
+        for (int i = 0; i < Math.min(2, rows.size()); i++) {
+            List<String> fields = rows.get(i).fields();
+            if (fields.size() > 1 && fields.stream().allMatch(Quotes::areAround)) {
+                return true;
+            }
+        }
+        return rows.stream().flatMap(row -> row.fields().stream()).anyMatch(Quotes::areDoubledIn);
+    }
+
+    /** Formats a delimiter as the command-line option accepts it. */
+    static String formatForMessage(char delimiter) {
+        return delimiter == '\t'
+                ? "\\t"
+                : delimiter < ' ' ? String.format(Locale.ROOT, "\\x%02x", (int) delimiter) : String.valueOf(delimiter);
+    }
+
+    /** Detects the line end: a line feed if there is one outside quotes, or else the bare carriage return of old programs. */
+    private static byte lineEnd(byte[] head) {
+        boolean isInQuotes = false;
+        boolean hasCarriageReturn = false;
+        for (byte next : head) {
+            isInQuotes ^= next == '"';
+            if (!isInQuotes && next == '\n') {
+                return '\n';
+            }
+            hasCarriageReturn |= !isInQuotes && next == '\r';
+        }
+        return (byte) (hasCarriageReturn ? '\r' : '\n');
+    }
+}

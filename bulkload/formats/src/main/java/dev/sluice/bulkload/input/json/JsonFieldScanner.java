@@ -1,0 +1,195 @@
+package dev.sluice.bulkload.input.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import dev.sluice.bulkload.input.column.ColumnName;
+import dev.sluice.bulkload.input.text.RecordReader;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the syntax of JSON rows, and keeps only the fields that the selected paths may refer to. Numbers are never converted, so they stay
+ * as written. A tree of the whole row would take many times the row's size.
+ */
+final class JsonFieldScanner {
+    static final int DEPTH_MAX = 1000;
+    static final int NAME_BYTES_MAX = 50_000;
+
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNumberLength(RecordReader.RECORD_BYTES_MAX)
+                    .maxNestingDepth(DEPTH_MAX)
+                    .maxNameLength(NAME_BYTES_MAX)
+                    .build())
+            .build();
+
+    /** Every run of consecutive path elements, each of which may be one field's name. */
+    private final String[] wanted;
+
+    private final int pathLengthMax;
+    private int tokens;
+    private int openFields;
+
+    /** A value. An object has only the fields that were kept. */
+    static final class Node {
+        final JsonToken kind;
+        final List<String> names = new ArrayList<>();
+        final List<Node> children = new ArrayList<>();
+
+        final String text;
+
+        /** The name under which the enclosing object has this value. */
+        String name = "";
+
+        private final int token;
+
+        private Node(JsonToken kind, String text, int token) {
+            this.kind = kind;
+            this.text = text;
+            this.token = token;
+        }
+
+        static Node ofText(@Nullable String text) {
+            return text == null ? new Node(JsonToken.VALUE_NULL, "", 0) : new Node(JsonToken.VALUE_STRING, text, 0);
+        }
+
+        void add(String name, Node child) {
+            child.name = name;
+            names.add(name);
+            children.add(child);
+        }
+    }
+
+    JsonFieldScanner(List<String> paths) {
+        Set<String> runs = new LinkedHashSet<>();
+        int longest = 1;
+        for (String path : paths) {
+            List<String> elements = List.of(path.split("\\.", -1));
+            longest = Math.max(longest, elements.size());
+            for (int from = 0; from < elements.size(); from++) {
+                for (int to = from + 1; to <= elements.size(); to++) {
+                    runs.add(String.join(".", elements.subList(from, to)));
+                }
+            }
+        }
+        this.wanted = runs.toArray(String[]::new);
+        this.pathLengthMax = longest;
+    }
+
+    /** Returns null if the text is blank. Throws {@link StreamConstraintsException} if it exceeds a limit. */
+    @Nullable
+    Node scan(byte[] row) throws IOException {
+        try (JsonParser parser = JSON.createParser(row)) {
+            tokens = 0;
+            openFields = 0;
+            if (next(parser) == null) {
+                return null;
+            }
+            Node root = keep(parser, pathLengthMax);
+            if (parser.nextToken() != null) {
+                throw new JsonParseException(parser, "text follows the end of the value");
+            }
+            return root;
+        }
+    }
+
+    /** The first names of the row's top-level fields. */
+    static List<String> names(byte[] row, int count) throws IOException {
+        List<String> names = new ArrayList<>();
+        try (JsonParser parser = JSON.createParser(row)) {
+            parser.nextToken();
+            while (names.size() < count && parser.nextToken() == JsonToken.FIELD_NAME) {
+                names.add(parser.currentName());
+                parser.nextToken();
+                parser.skipChildren();
+            }
+        }
+        return names;
+    }
+
+    /** Returns an object or array of a scanned row as JSON without white space. */
+    static String compact(byte[] row, Node node) throws IOException {
+        StringWriter text = new StringWriter();
+        try (JsonParser parser = JSON.createParser(row);
+                JsonGenerator out = JSON.createGenerator(text)) {
+            for (int i = 1; i < node.token; i++) {
+                parser.nextToken();
+            }
+            do {
+                if (parser.nextToken().isNumeric()) {
+                    out.writeNumber(parser.getText());
+                } else {
+                    out.copyCurrentEvent(parser);
+                }
+            } while (!out.getOutputContext().inRoot());
+        }
+        return text.toString();
+    }
+
+    private Node keep(JsonParser parser, int levels) throws IOException {
+        JsonToken kind = parser.currentToken();
+        Node node = new Node(kind, kind.isScalarValue() ? parser.getText() : "", tokens);
+        read(parser, levels == 0 ? null : node, levels);
+        return node;
+    }
+
+    /** Reads to the end of the current value, adding its wanted fields to {@code kept}. */
+    private void read(JsonParser parser, @Nullable Node kept, int levels) throws IOException {
+        if (parser.currentToken() == JsonToken.START_ARRAY) {
+            while (next(parser) != JsonToken.END_ARRAY) {
+                read(parser, null, 0);
+            }
+        } else if (parser.currentToken() == JsonToken.START_OBJECT) {
+            int outerFields = openFields;
+            while (next(parser) == JsonToken.FIELD_NAME) {
+                // The parser remembers the names of all open objects, to detect duplicates.
+                if (++openFields > RecordReader.COLUMNS_MAX) {
+                    throw new StreamConstraintsException(
+                            "an object has more than " + RecordReader.COLUMNS_MAX + " fields");
+                }
+                String name = parser.currentName();
+                next(parser);
+                if (kept != null && isWanted(name)) {
+                    kept.add(name, keep(parser, levels - 1));
+                } else {
+                    read(parser, null, 0);
+                }
+            }
+            openFields = outerFields;
+        }
+    }
+
+    private @Nullable JsonToken next(JsonParser parser) throws IOException {
+        tokens++;
+        return parser.nextToken();
+    }
+
+    /** The number of levels at which fields are kept. */
+    int pathLengthMax() {
+        return pathLengthMax;
+    }
+
+    /** Thread-safe. */
+    boolean isWanted(String name) {
+        for (String run : wanted) {
+            if (ColumnName.isSimilar(name, run)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,413 @@
+package dev.sluice.bulkload.input.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.Row;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.ColumnName;
+import dev.sluice.bulkload.input.column.DeleteFlag;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.FieldPath;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.json.JsonFieldScanner.Node;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
+import dev.sluice.bulkload.input.text.RecordReader;
+import dev.sluice.bulkload.input.text.RecordSyntax;
+import dev.sluice.bulkload.input.text.TextSlices;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads rows from JSON objects. Strings are used as they are, and other values as their JSON text. With one object per line, a malformed
+ * object is one bad row. In an array or with multi-line objects, the parser cannot resynchronize and reading fails.
+ */
+public final class JsonRows implements BlockSource {
+    private static final FieldPath<Node> PATHS =
+            new FieldPath<>(node -> node.names, (node, index) -> node.children.get(index));
+
+    /** Matches Jackson's advice on which parser feature to enable, which is useless to operators. */
+    private static final Pattern LIBRARY_ADVICE = Pattern.compile(
+            "(: (enable|not allowed as per)| \\((not recognized|start marker|bound as|consider enabling)) .*|, from `[^`]*`",
+            Pattern.DOTALL);
+
+    private final InputBytes in;
+    private final RecordReader lines;
+    private final JsonValueSplitter values;
+    private final ReadContext context;
+    private final Columns columns;
+    private final boolean isWholeRow;
+    private final JsonFieldScanner scanner;
+    private boolean maySlice;
+    private boolean isBegun;
+    private boolean hasLines;
+    private boolean hasObjects;
+    private boolean hasExpireAt;
+
+    /** The current row's {@link CellEncoding#COLUMN} and, if that is not empty, its field names. */
+    private String encodings = "";
+
+    private List<String> fieldNames = List.of();
+
+    public JsonRows(InputBytes in, ReadContext context) {
+        this.in = in;
+        this.lines = new RecordReader(in, RecordSyntax.LINES);
+        this.values = new JsonValueSplitter(in);
+        this.context = context;
+        this.columns = context.columns();
+        this.isWholeRow = columns.value().equals(Columns.WHOLE_ROW);
+        List<String> paths = new ArrayList<>(context.directories().names());
+        paths.addAll(List.of(
+                columns.hashKey(), columns.sortKey(), columns.value(), columns.ttlSeconds(), columns.expireAt()));
+        paths.add(columns.delete());
+        paths.add(CellEncoding.COLUMN);
+        paths.removeIf(String::isEmpty);
+        this.scanner = new JsonFieldScanner(paths);
+    }
+
+    @Override
+    public @Nullable Row next() throws IOException, BadRowException {
+        begin();
+        byte[] raw = hasLines ? nextLine() : values.next();
+        if (raw == null) {
+            if (context.isLast()) {
+                context.findings().requireExpectedFields();
+            }
+            return null;
+        }
+        if (!hasLines) {
+            in.requireText(raw, raw.length, line());
+        }
+        return row(raw, parse(raw));
+    }
+
+    @Override
+    public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
+        if (!hasObjects || lines.isInRecord()) {
+            return null;
+        }
+        readAhead(reading, 2 * reading.threads());
+        TextSlices.Rows rows = in.nextRows();
+        if (rows == null) {
+            return null;
+        }
+        lines.setLinesRead(lines.linesRead() + rows.lines());
+        return rows.block();
+    }
+
+    /** Starts parsing. This touches nothing that files share, so any thread may call it before the first row. */
+    public void readAhead(BlockReading reading, int slicesAhead) throws IOException {
+        begin();
+        if (maySlice) {
+            maySlice = false;
+            in.slice(new JsonSliceParser(context, scanner, reading), reading, slicesAhead);
+        }
+    }
+
+    private void begin() throws IOException {
+        if (!isBegun) {
+            hasLines = JsonLayout.hasLines(in.head(InputBytes.BUFFER_BYTES));
+            maySlice = hasLines && !context.options().hasBytea();
+            isBegun = true;
+        }
+    }
+
+    @Override
+    public long line() {
+        return hasLines ? lines.line() : values.line();
+    }
+
+    @Override
+    public byte[] lastText() {
+        return hasLines ? lines.raw() : values.lastValue();
+    }
+
+    @Override
+    public void requireUndamaged() throws IOException {
+        in.requireUndamaged();
+    }
+
+    @Override
+    public Map<String, String> description() {
+        Map<String, String> description = in.describe("jsonl");
+        description.put("hash key", columns.hashKey());
+        description.put("sort key", describe(columns.sortKey(), columns.isSortKeyRequired()));
+        description.put("value", isWholeRow ? "the whole row" : columns.value());
+        if (hasExpireAt || columns.isExpireAtRequired()) {
+            description.put("expire at", columns.expireAt());
+        } else {
+            description.put("ttl", describe(columns.ttlSeconds(), columns.isTtlRequired()));
+        }
+        if (!columns.delete().isEmpty()) {
+            description.put("delete", columns.delete());
+        }
+        return description;
+    }
+
+    @Override
+    public List<String> warnings(long nowWallMs) {
+        return context.warnings(nowWallMs);
+    }
+
+    @Override
+    public long bytesRead() {
+        return in.bytesRead();
+    }
+
+    @Override
+    public long bytesTotal() {
+        return in.bytesTotal();
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private static String describe(String field, boolean isRequired) {
+        return field.isEmpty() ? "none" : field + (isRequired ? "" : ", if present");
+    }
+
+    private byte @Nullable [] nextLine() throws IOException, BadRowException {
+        do {
+            if (!lines.next()) {
+                return null;
+            }
+        } while (lines.isBlank());
+        return lines.raw();
+    }
+
+    private Node parse(byte[] raw) throws IOException, BadRowException {
+        Node node;
+        try {
+            node = scanner.scan(raw);
+        } catch (StreamConstraintsException e) {
+            throw new BadRowException(line(), "exceeds a limit for JSON rows: " + withoutAdvice(e));
+        } catch (JsonProcessingException e) {
+            String problem = "is not JSON: " + withoutAdvice(e);
+            if (!hasLines) {
+                in.requireUndamaged();
+                throw new IOException(in.name() + ": line " + line() + ": " + problem, e);
+            }
+            throw new BadRowException(line(), problem);
+        }
+        if (node == null || node.kind != JsonToken.START_OBJECT) {
+            throw new BadRowException(line(), "expected a JSON object");
+        }
+        return node;
+    }
+
+    private static String withoutAdvice(JsonProcessingException e) {
+        return LIBRARY_ADVICE.matcher(e.getOriginalMessage()).replaceFirst("");
+    }
+
+    private Row row(byte[] raw, Node object) throws IOException, BadRowException {
+        DirectoryColumns directories = context.directories().without(object.names);
+        directories.columns().forEach(column -> object.add(column.name(), Node.ofText(column.value())));
+        int declared = object.names.indexOf(CellEncoding.COLUMN);
+        encodings = declared < 0 || object.children.get(declared).kind == JsonToken.VALUE_NULL
+                ? ""
+                : text(raw, object.children.get(declared));
+        fieldNames = encodings.isEmpty() ? List.of() : JsonFieldScanner.names(raw, RecordReader.COLUMNS_MAX);
+        Node hashKey = find(object, columns.hashKey());
+        Node sortKey = find(object, columns.sortKey());
+        Node value = isWholeRow ? null : find(object, columns.value());
+        Node ttl = find(object, columns.ttlSeconds());
+        Node expireAt = find(object, columns.expireAt());
+        Node delete = find(object, columns.delete());
+        if (!hasObjects) {
+            hasObjects = true;
+            expectFields(
+                    directories.appendedTo(JsonFieldScanner.names(raw, ColumnIndexes.NAMES_SHOWN_MAX + 1)),
+                    ttl != null || expireAt != null);
+        }
+        if (delete != null && DeleteFlag.isSet(line(), text(raw, delete).getBytes(UTF_8))) {
+            return DeleteFlag.row(
+                    context.expiry(),
+                    line(),
+                    key(raw, require(hashKey, columns.hashKey()), columns.hashKey(), "--hash-key"),
+                    sortKey == null ? null : key(raw, sortKey, columns.sortKey(), "--sort-key"));
+        }
+        if (ttl != null && expireAt != null) {
+            throw new BadRowException(line(), ColumnIndexes.bothExpiries(columns));
+        }
+        hasExpireAt |= expireAt != null;
+        Node expiry = expireAt == null ? ttl : expireAt;
+        return context.expiry()
+                .row(
+                        line(),
+                        key(raw, require(hashKey, columns.hashKey()), columns.hashKey(), "--hash-key"),
+                        sortKey == null ? null : key(raw, sortKey, columns.sortKey(), "--sort-key"),
+                        isWholeRow
+                                ? wholeRow(raw, directories)
+                                : bytes(raw, require(value, columns.value()), columns.value()),
+                        expiry == null ? "" : text(raw, expiry),
+                        expireAt != null);
+    }
+
+    private void expectFields(List<String> names, boolean hasExpiry) {
+        expectField(columns.hashKey(), true, "--hash-key", names);
+        expectField(columns.sortKey(), columns.isSortKeyRequired(), "--sort-key", names);
+        // Deletes have no value, and any other row without one is a bad row.
+        expectField(columns.value(), !isWholeRow && columns.delete().isEmpty(), "--value", names);
+        expectField(columns.delete(), true, "--delete", names);
+        expectField(columns.ttlSeconds(), columns.isTtlRequired(), "--ttl", names);
+        expectField(columns.expireAt(), columns.isExpireAtRequired(), "--expire-at", names);
+        if (!hasExpiry && !columns.isExpireAtRequired() && !columns.expireAt().isEmpty()) {
+            context.expiry().onNoExpiryColumn(names);
+        }
+    }
+
+    private void expectField(String path, boolean isRequired, String option, List<String> names) {
+        if (isRequired && !path.isEmpty()) {
+            context.findings()
+                    .expectField(
+                            path,
+                            in.name() + ": no row has a field " + path + ": line " + line() + " has "
+                                    + ColumnIndexes.formatForMessage(names) + ". To select another field, use " + option
+                                    + "=<name or path>" + wrapperAdvice(names));
+        }
+    }
+
+    /** Recognizes the documents in which DynamoDB's scan and pandas wrap their rows. */
+    private static String wrapperAdvice(List<String> names) {
+        if (names.containsAll(List.of("Items", "Count"))) {
+            return "; if the rows are in Items, extract them with jq -c '.Items[]'";
+        }
+        return names.contains("data") && (names.contains("columns") || names.contains("schema"))
+                ? "; in pandas, write the file with orient=\"records\""
+                : "";
+    }
+
+    /** Returns null if the field is missing or null. */
+    private @Nullable Node find(Node object, String path) throws BadRowException {
+        List<List<Integer>> matches = PATHS.resolve(object, path);
+        if (matches.isEmpty()) {
+            return null;
+        }
+        context.findings().onField(path);
+        if (matches.size() > 1) {
+            throw new BadRowException(
+                    line(),
+                    "has " + name(object, matches.get(0)) + " and " + name(object, matches.get(1)) + ", expected one "
+                            + path);
+        }
+        Node node = object;
+        for (int index : matches.get(0)) {
+            node = node.children.get(index);
+        }
+        return node.kind == JsonToken.VALUE_NULL ? null : node;
+    }
+
+    private static String name(Node object, List<Integer> indexes) {
+        List<String> names = new ArrayList<>();
+        Node node = object;
+        for (int index : indexes) {
+            names.add(ColumnName.formatForMessage(node.names.get(index)));
+            node = node.children.get(index);
+        }
+        return String.join(".", names);
+    }
+
+    private Node require(@Nullable Node field, String path) throws BadRowException {
+        if (field == null) {
+            throw new BadRowException(line(), "has no " + path);
+        }
+        return field;
+    }
+
+    private byte[] key(byte[] raw, Node field, String path, String option) throws IOException, BadRowException {
+        if (field.kind == JsonToken.START_ARRAY) {
+            throw new BadRowException(line(), path + " is an array, expected a string, number or boolean as a key");
+        }
+        if (field.kind == JsonToken.START_OBJECT) {
+            throw new BadRowException(
+                    line(),
+                    path
+                            + " is an object, expected a string, number or boolean as a key: select one of its fields with "
+                            + option + "=" + path + ".<field>; in pandas, write the file with orient=\"records\"");
+        }
+        return bytes(raw, field, path);
+    }
+
+    private static String text(byte[] raw, Node field) throws IOException {
+        return field.kind.isScalarValue() ? field.text : JsonFieldScanner.compact(raw, field);
+    }
+
+    private byte[] bytes(byte[] raw, Node field, String path) throws IOException, BadRowException {
+        String text = text(raw, field);
+        if (hasUnpairedSurrogate(text)) {
+            throw new BadRowException(
+                    line(), path + " has an unpaired surrogate: \\ud800 to \\udfff must occur in pairs");
+        }
+        byte[] bytes = text.getBytes(UTF_8);
+        if (!encodings.isEmpty()) {
+            return CellEncoding.decode(bytes, field.name, encodings, fieldNames::contains, line());
+        }
+        return context.options().hasBytea() ? PostgresCopyDecoder.bytea(bytes, line()) : bytes;
+    }
+
+    /** The object as written, with the directory columns as its last fields. */
+    private static byte[] wholeRow(byte[] raw, DirectoryColumns directories) {
+        if (directories.isEmpty()) {
+            return raw;
+        }
+        int end = lastNonBlank(raw, raw.length);
+        byte[] tail = closingFields(directories);
+        if (raw[lastNonBlank(raw, end)] == '{') {
+            tail = Arrays.copyOfRange(tail, 1, tail.length);
+        }
+        byte[] row = Arrays.copyOf(raw, end + tail.length);
+        System.arraycopy(tail, 0, row, end, tail.length);
+        return row;
+    }
+
+    /** What replaces the closing brace of a whole row: a comma, the directory columns, and the brace. */
+    public static byte[] closingFields(DirectoryColumns directories) {
+        StringBuilder fields = new StringBuilder();
+        for (DirectoryColumns.Column column : directories.columns()) {
+            String value = column.value();
+            fields.append(',').append(quote(column.name())).append(':').append(value == null ? "null" : quote(value));
+        }
+        return fields.append('}').toString().getBytes(UTF_8);
+    }
+
+    private static int lastNonBlank(byte[] text, int before) {
+        int at = before - 1;
+        while (text[at] >= 0 && text[at] <= ' ') {
+            at--;
+        }
+        return at;
+    }
+
+    private static String quote(String text) {
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+    }
+
+    private static boolean hasUnpairedSurrogate(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                if (i + 1 == text.length() || !Character.isSurrogatePair(text.charAt(i), text.charAt(i + 1))) {
+                    return true;
+                }
+                i++;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,160 @@
+package dev.sluice.bulkload.input.json;
+
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.input.column.Cell;
+import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.FieldPath;
+import dev.sluice.bulkload.input.column.ReadContext;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sequence of the fields that {@link JsonFieldScanner} would keep, each with its depth. Rows with the same sequence resolve the selected
+ * paths alike, so that is done once. The shapes of a text form a trie.
+ */
+final class JsonShape {
+    private static final FieldPath<Field> PATHS =
+            new FieldPath<>(field -> field.names, (field, index) -> field.children.get(index));
+
+    private static final int BRANCHES_MAX = 16;
+
+    private final @Nullable JsonShape before;
+    private final String name;
+    private final int depth;
+    private JsonShape[] branches = {};
+    private @Nullable Selection selection;
+
+    /** The shape of a row without fields. */
+    JsonShape() {
+        this(null, "", 0);
+    }
+
+    private JsonShape(@Nullable JsonShape before, String name, int depth) {
+        this.before = before;
+        this.name = name;
+        this.depth = depth;
+    }
+
+    /** Where the value of a path is: in the kept field with an index, or else in a constant, which is null for a missing field. */
+    record Source(int index, Cell constant) {}
+
+    /**
+     * @param paths the selected paths that the rows have, even if their values are null
+     * @param directoryFields the {@link JsonRows#closingFields} of a whole row; null if there are none
+     */
+    record Selection(
+            Source hashKey,
+            Source sortKey,
+            Source value,
+            Source ttl,
+            Source expireAt,
+            Source delete,
+            Source encodings,
+            boolean isAmbiguous,
+            List<String> paths,
+            Cell directoryFields) {}
+
+    private static final class Field {
+        final List<String> names = new ArrayList<>();
+        final List<Field> children = new ArrayList<>();
+        final Source source;
+
+        Field(int index, byte @Nullable [] constant) {
+            this.source = new Source(index, Cell.of(constant));
+        }
+
+        void add(String name, Field child) {
+            names.add(name);
+            children.add(child);
+        }
+    }
+
+    /** Returns this shape followed by a field, or null if the rows are too varied. Top-level fields have the depth 1. */
+    @Nullable
+    JsonShape with(String fieldName, int fieldDepth) {
+        for (JsonShape branch : branches) {
+            if (branch.depth == fieldDepth && branch.name.equals(fieldName)) {
+                return branch;
+            }
+        }
+        if (branches.length == BRANCHES_MAX) {
+            return null;
+        }
+        branches = Arrays.copyOf(branches, branches.length + 1);
+        branches[branches.length - 1] = new JsonShape(this, fieldName, fieldDepth);
+        return branches[branches.length - 1];
+    }
+
+    boolean isResolved() {
+        return selection != null;
+    }
+
+    Selection selection(ReadContext context) {
+        if (selection == null) {
+            selection = resolve(context);
+        }
+        return selection;
+    }
+
+    private Selection resolve(ReadContext context) {
+        Field row = tree();
+        DirectoryColumns directories = context.directories().without(row.names);
+        directories.columns().forEach(column -> row.add(column.name(), new Field(-1, column.bytes())));
+        Columns columns = context.columns();
+        String value = columns.value().equals(Columns.WHOLE_ROW) ? "" : columns.value();
+        Source missing = new Source(-1, new Cell());
+        List<Source> sources = new ArrayList<>();
+        List<String> paths = new ArrayList<>();
+        boolean isAmbiguous = false;
+        for (String path : List.of(
+                columns.hashKey(),
+                columns.sortKey(),
+                value,
+                columns.ttlSeconds(),
+                columns.expireAt(),
+                columns.delete())) {
+            List<List<Integer>> matches = PATHS.resolve(row, path);
+            isAmbiguous |= matches.size() > 1;
+            if (matches.isEmpty()) {
+                sources.add(missing);
+                continue;
+            }
+            Field field = row;
+            for (int index : matches.get(0)) {
+                field = field.children.get(index);
+            }
+            sources.add(field.source);
+            paths.add(path);
+        }
+        int declared = row.names.indexOf(CellEncoding.COLUMN);
+        return new Selection(
+                sources.get(0),
+                sources.get(1),
+                sources.get(2),
+                sources.get(3),
+                sources.get(4),
+                sources.get(5),
+                declared < 0 ? missing : row.children.get(declared).source,
+                isAmbiguous,
+                paths,
+                Cell.of(directories.isEmpty() ? null : JsonRows.closingFields(directories)));
+    }
+
+    private Field tree() {
+        List<JsonShape> fields = new ArrayList<>();
+        for (JsonShape shape = this; shape.before != null; shape = shape.before) {
+            fields.add(0, shape);
+        }
+        List<Field> open = new ArrayList<>(List.of(new Field(-1, null)));
+        for (int i = 0; i < fields.size(); i++) {
+            JsonShape field = fields.get(i);
+            open.subList(field.depth, open.size()).clear();
+            open.add(new Field(i, null));
+            open.get(field.depth - 1).add(field.name, open.get(field.depth));
+        }
+        return open.get(0);
+    }
+}

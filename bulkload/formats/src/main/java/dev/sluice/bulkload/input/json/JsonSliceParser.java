@@ -1,0 +1,50 @@
+package dev.sluice.bulkload.input.json;
+
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.input.column.CellRows;
+import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.text.SliceParser;
+import java.util.HashSet;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** Parses the slices of one JSON input. It reuses its {@link JsonLineParser}s, which learn the input's names and shapes. */
+final class JsonSliceParser implements SliceParser {
+    private final ReadContext context;
+    private final JsonFieldScanner scanner;
+    private final BlockReading reading;
+    private final Queue<JsonLineParser> idle = new ConcurrentLinkedQueue<>();
+
+    JsonSliceParser(ReadContext context, JsonFieldScanner scanner, BlockReading reading) {
+        this.context = context;
+        this.scanner = scanner;
+        this.reading = reading;
+    }
+
+    @Override
+    public byte lineEnd() {
+        return '\n';
+    }
+
+    @Override
+    public Parsed parse(byte[] text, int from, int end, long placeOfText, RowBlock block) {
+        JsonLineParser kept = idle.poll();
+        JsonLineParser parser = kept == null ? new JsonLineParser(context, scanner) : kept;
+        ExpiryParser expiries = new ExpiryParser();
+        Set<String> paths = new HashSet<>();
+        parser.start(text, placeOfText, new CellRows(reading, expiries), paths);
+        int at = from;
+        long lines = 0;
+        for (int next; at < end && (next = parser.add(at, block)) >= 0; at = next) {
+            lines++;
+        }
+        idle.add(parser);
+        return new Parsed(at, lines, () -> {
+            context.expiry().addAll(expiries);
+            paths.forEach(context.findings()::onField);
+        });
+    }
+}

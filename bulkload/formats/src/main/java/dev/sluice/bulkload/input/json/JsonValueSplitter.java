@@ -1,0 +1,122 @@
+package dev.sluice.bulkload.input.json;
+
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.input.text.RecordReader;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Splits JSON into values that may span several lines: the elements of the outermost array, or a sequence of top-level values. It only
+ * finds where each value ends and does not parse it.
+ */
+final class JsonValueSplitter implements AutoCloseable {
+    private final InputBytes in;
+    private final ByteArrayOutputStream value = new ByteArrayOutputStream();
+    private boolean isInArray;
+    private long arrayLine;
+    private long linesRead;
+    private long line;
+
+    JsonValueSplitter(InputBytes in) {
+        this.in = in;
+    }
+
+    /** The next value, or null at the end. */
+    byte @Nullable [] next() throws IOException {
+        while (true) {
+            int next = in.peek();
+            if (next < 0) {
+                if (isInArray) {
+                    throw new IOException(in.name() + ": the array that starts on line " + arrayLine
+                            + " is not terminated: the file is corrupt or truncated");
+                }
+                return null;
+            }
+            if (next == '[' && !isInArray) {
+                isInArray = true;
+                arrayLine = linesRead + 1;
+            } else if (next == ']' && isInArray) {
+                isInArray = false;
+            } else if (next != ',' && !isSpace(next)) {
+                line = linesRead + 1;
+                return readValue();
+            }
+            readNext();
+        }
+    }
+
+    /** The 1-based line on which the last value starts. */
+    long line() {
+        return line;
+    }
+
+    byte[] lastValue() {
+        return value.toByteArray();
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private byte[] readValue() throws IOException {
+        value.reset();
+        int depth = 0;
+        while (true) {
+            int next = in.peek();
+            if (depth == 0 && value.size() > 0 && (next < 0 || isSpace(next) || next == ',' || next == ']')) {
+                return value.toByteArray();
+            }
+            if (next < 0) {
+                throw unterminatedValue();
+            }
+            appendNext();
+            if (next == '"') {
+                readString();
+            } else if (next == '{' || next == '[') {
+                depth++;
+            } else if ((next == '}' || next == ']') && --depth <= 0) {
+                return value.toByteArray();
+            }
+        }
+    }
+
+    private void readString() throws IOException {
+        int next;
+        do {
+            next = appendNext();
+            if (next == '\\') {
+                appendNext();
+            }
+        } while (next != '"');
+    }
+
+    private int appendNext() throws IOException {
+        int next = readNext();
+        if (next < 0) {
+            throw unterminatedValue();
+        }
+        if (value.size() == RecordReader.RECORD_BYTES_MAX) {
+            throw new IOException(in.name() + ": line " + line + ": the JSON value that starts here is longer than "
+                    + RecordReader.RECORD_BYTES_MAX + " bytes, or is not terminated");
+        }
+        value.write(next);
+        return next;
+    }
+
+    private int readNext() throws IOException {
+        int next = in.next();
+        linesRead += next == '\n' ? 1 : 0;
+        return next;
+    }
+
+    private IOException unterminatedValue() {
+        return new IOException(in.name() + ": line " + line
+                + ": the JSON value that starts here is not terminated: the file is corrupt or truncated");
+    }
+
+    private static boolean isSpace(int next) {
+        return next == ' ' || next == '\n' || next == '\r' || next == '\t';
+    }
+}

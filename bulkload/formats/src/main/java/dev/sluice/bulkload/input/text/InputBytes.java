@@ -1,0 +1,543 @@
+package dev.sluice.bulkload.input.text;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.ValueFile;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.FileInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A byte-wise reader with pushback over an input that is decompressed and converted to UTF-8. */
+public final class InputBytes implements AutoCloseable {
+    public static final int BUFFER_BYTES = 256 * 1024;
+
+    /** Buffers start small, because an input may consist of many tiny files. */
+    private static final int FIRST_BUFFER_BYTES = 2048;
+
+    private static final byte[] MARK = "\ufeff".getBytes(UTF_8);
+
+    /** Maximum compression layers. Some servers and scripts compress files twice, and each layer needs decompression memory. */
+    private static final int LAYERS_MAX = 2;
+
+    /** About one or two seconds of decompression. */
+    private static final long CHECKED_AHEAD_BYTES_MAX = 512L * 1024 * 1024;
+
+    /** For less input, workers cost more than they save. */
+    private static final int SLICED_BYTES_MIN = 2048;
+
+    private static final Logger LOG = LoggerFactory.getLogger(InputBytes.class);
+
+    private final @Nullable Opener<Text> again;
+    private final @Nullable Path file;
+    private final String name;
+    private final long bytesTotal;
+    private Text text;
+    private long textBytesRead;
+    private @Nullable IOException damage;
+    private byte[] buffer = new byte[FIRST_BUFFER_BYTES];
+    private int position;
+    private int limit;
+
+    /** If set, the text comes from here, and another thread may use its stream. */
+    private @Nullable TextSlices slices;
+
+    private long bytesReadBeforeSlices;
+
+    private InputBytes(@Nullable Opener<Text> again, @Nullable Path file, Text text, String name, long bytesTotal) {
+        this.again = again;
+        this.file = file;
+        this.text = text;
+        this.name = name;
+        this.bytesTotal = bytesTotal;
+    }
+
+    /** Opens a source from its start, any number of times. */
+    public interface Opener<T> {
+        T open() throws IOException;
+    }
+
+    public static InputBytes open(Path file, Optional<Charset> encoding) throws IOException {
+        // FileInputStream is guaranteed to skip without reading.
+        Opener<InputStream> raw = () -> new FileInputStream(file.toFile());
+        return open(raw, file, file.toString(), Files.size(file), encoding);
+    }
+
+    /** Opens an input that can be reopened. The parameters are those of the overload for a stream. */
+    public static InputBytes open(Opener<InputStream> raw, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        return open(raw, null, name, bytesTotal, encoding);
+    }
+
+    private static InputBytes open(
+            Opener<InputStream> raw, @Nullable Path file, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        Opener<Text> opener = () -> open(raw.open(), name, encoding);
+        return new InputBytes(opener, file, opener.open(), name, bytesTotal);
+    }
+
+    /**
+     * @param name used in error messages
+     * @param bytesTotal 0 if unknown
+     * @param encoding used if there is no byte order mark; if empty, UTF-8 unless the input is evidently UTF-16
+     */
+    public static InputBytes open(InputStream raw, String name, long bytesTotal, Optional<Charset> encoding)
+            throws IOException {
+        return new InputBytes(null, null, open(raw, name, encoding), name, bytesTotal);
+    }
+
+    /**
+     * An open input.
+     *
+     * @param counted the raw input
+     * @param in the text in UTF-8
+     * @param encoding the original encoding
+     * @param markBytes length of the byte order mark before the text
+     */
+    private record Text(
+            CountingStream counted, InputStream in, Charset encoding, List<InputCompression> layers, int markBytes) {
+        boolean isPacked() {
+            return !layers.isEmpty();
+        }
+
+        int read(String name, byte[] target, int offset, int length) throws IOException {
+            try {
+                return in.read(target, offset, length);
+            } catch (EOFException e) {
+                throw truncated(name, e);
+            } catch (IOException e) {
+                throw damaged(name, e);
+            }
+        }
+
+        void close() throws IOException {
+            in.close();
+            counted.close();
+        }
+    }
+
+    /** The unread part of a text, which begins with buffered bytes. */
+    private record Rest(String name, Text text, ByteBuffer buffered) implements TextSlices.Stream {
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int count = Math.min(length, buffered.remaining());
+            buffered.get(target, offset, count);
+            return count > 0 ? count : text.read(name, target, offset, length);
+        }
+
+        @Override
+        public long inputBytesRead() {
+            return text.counted().count;
+        }
+
+        @Override
+        public void close() throws IOException {
+            text.close();
+        }
+    }
+
+    private static Text open(InputStream raw, String name, Optional<Charset> encoding) throws IOException {
+        CountingStream counted = new CountingStream(raw);
+        try {
+            BufferedInputStream unpacked = new BufferedInputStream(counted);
+            List<InputCompression> layers = new ArrayList<>();
+            for (InputCompression packing = InputCompression.of(unpacked);
+                    packing != InputCompression.NONE;
+                    packing = InputCompression.of(unpacked)) {
+                layers.add(packing);
+                if (layers.size() > LAYERS_MAX) {
+                    throw new InputCompression.UnreadableException(
+                            "is compressed more than " + LAYERS_MAX + " times: decompress it first");
+                }
+                unpacked = new BufferedInputStream(packing.decompress(unpacked));
+            }
+            PushbackInputStream text = new PushbackInputStream(unpacked, ByteOrderMark.BYTES_MAX);
+            byte[] first = text.readNBytes(ByteOrderMark.BYTES_MAX);
+            Optional<ByteOrderMark> mark = ByteOrderMark.of(first);
+            int markBytes = mark.map(ByteOrderMark::length).orElse(0);
+            text.unread(first, markBytes, first.length - markBytes);
+            Charset found = mark.map(ByteOrderMark::encoding).or(() -> encoding).orElse(UTF_8);
+            InputStream in = found.equals(UTF_8) ? text : new Utf8Stream(text, found);
+            return new Text(counted, in, found, layers, markBytes);
+        } catch (EOFException e) {
+            counted.close();
+            throw truncated(name, e);
+        } catch (InputCompression.UnreadableException e) {
+            counted.close();
+            throw new IOException(name + ": " + e.getMessage(), e);
+        } catch (IOException e) {
+            counted.close();
+            throw damaged(name, e);
+        } catch (RuntimeException e) {
+            counted.close();
+            throw e;
+        }
+    }
+
+    /** Wraps UTF-8 text that is already in memory. */
+    public static InputBytes of(byte[] text) throws IOException {
+        Opener<Text> opener = () -> {
+            CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
+            return new Text(counted, counted, UTF_8, List.of(), 0);
+        };
+        return new InputBytes(opener, null, opener.open(), "", text.length);
+    }
+
+    /** Returns the next bytes without consuming them: at least the given number, unless the input is shorter. */
+    public byte[] head(int bytes) throws IOException {
+        System.arraycopy(buffer, position, buffer, 0, limit - position);
+        limit -= position;
+        position = 0;
+        int read = 0;
+        while (limit < bytes && read >= 0) {
+            if (limit == buffer.length) {
+                buffer = Arrays.copyOf(buffer, limit < BUFFER_BYTES ? Math.min(bytes, 4 * limit) : bytes);
+            }
+            read = readText(buffer, limit, Math.min(bytes, buffer.length) - limit);
+            limit += Math.max(read, 0);
+        }
+        return Arrays.copyOf(buffer, limit);
+    }
+
+    /** Throws if the bytes read on the given line are not valid in the input's encoding. */
+    public void requireText(byte[] bytes, int length, long line) throws BadRowException {
+        int first = ByteSearch.indexOfNonAscii(bytes, 0, length);
+        if (first < length) {
+            ByteBuffer rest = ByteBuffer.wrap(bytes, first, length - first);
+            try {
+                UTF_8.newDecoder().decode(rest);
+            } catch (CharacterCodingException e) {
+                throw new BadRowException(line, notText(bytes[rest.position()]));
+            }
+        }
+    }
+
+    private String notText(byte first) {
+        return encoding().equals(UTF_8)
+                ? String.format(
+                        Locale.ROOT,
+                        "byte 0x%02x is not UTF-8; if the input has another encoding, specify it, e.g."
+                                + " --encoding=windows-1252 (Western European) or windows-1250 (Central European)",
+                        first)
+                : "has bytes that are not valid in " + encoding() + ", the input encoding";
+    }
+
+    /** The input's original encoding. */
+    public Charset encoding() {
+        return text.encoding();
+    }
+
+    /** Starts the description of a source that reads this input in the given format. */
+    public Map<String, String> describe(String format) {
+        Map<String, String> description = new LinkedHashMap<>();
+        description.put("format", format);
+        description.put(
+                "compression",
+                text.isPacked()
+                        ? text.layers().stream()
+                                .map(layer -> layer.name().toLowerCase(Locale.ROOT))
+                                .collect(Collectors.joining(", "))
+                        : "none");
+        description.put("encoding", encoding().name());
+        return description;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** The next byte, or -1 at the end. */
+    public int next() throws IOException {
+        if (position == limit && !fill()) {
+            return -1;
+        }
+        return buffer[position++] & 0xff;
+    }
+
+    /** The next byte without consuming it, or -1 at the end. */
+    public int peek() throws IOException {
+        if (position == limit && !fill()) {
+            return -1;
+        }
+        return buffer[position] & 0xff;
+    }
+
+    /** Returns the number of buffered bytes before either of the two bytes, or before the end of the buffer. */
+    int lengthUpTo(byte one, byte other) {
+        return ByteSearch.indexOfEither(one, other, buffer, position, limit) - position;
+    }
+
+    /** The same for three bytes. */
+    int lengthUpTo(byte one, byte other, byte third) {
+        int at = position;
+        while (at < limit && buffer[at] != one && buffer[at] != other && buffer[at] != third) {
+            at++;
+        }
+        return at - position;
+    }
+
+    /** Counts a byte among the next buffered bytes. */
+    int count(byte wanted, int length) {
+        int end = position + length;
+        int count = 0;
+        for (int at = ByteSearch.indexOfEither(wanted, wanted, buffer, position, end); at < end; at++) {
+            count += buffer[at] == wanted ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** Discards buffered bytes. */
+    void skip(int length) {
+        position += length;
+    }
+
+    /** Consumes buffered bytes, at most as many as {@link #lengthUpTo} returned. */
+    void read(byte[] target, int offset, int length) {
+        System.arraycopy(buffer, position, target, offset, length);
+        position += length;
+    }
+
+    /** Skips byte order marks. In concatenated files, each part may start with one. */
+    void skipByteOrderMarks() throws IOException {
+        while (peek() == (MARK[0] & 0xff)) {
+            byte[] first = new byte[MARK.length];
+            int length = 0;
+            while (length < MARK.length && peek() >= 0) {
+                first[length++] = (byte) next();
+            }
+            if (!Arrays.equals(first, MARK)) {
+                putBack(first, 0, length);
+                return;
+            }
+        }
+    }
+
+    /** Puts bytes back, to be read next. */
+    void putBack(byte[] bytes, int from, int to) {
+        int length = to - from;
+        if (length > position) {
+            byte[] larger = new byte[length + limit - position + BUFFER_BYTES];
+            int newLimit = larger.length;
+            int newPosition = newLimit - (limit - position);
+            System.arraycopy(buffer, position, larger, newPosition, limit - position);
+            buffer = larger;
+            position = newPosition;
+            limit = newLimit;
+        }
+        position -= length;
+        System.arraycopy(bytes, from, buffer, position, length);
+    }
+
+    /** The offset of the next byte in the decoded text. */
+    long textOffset() {
+        return textBytesRead - (limit - position);
+    }
+
+    public boolean isSliced() {
+        return slices != null;
+    }
+
+    /** Lets workers parse the rest of the text ahead of the reader. Returns false if the input is too short for that. */
+    public boolean slice(SliceParser parser, BlockReading reading, int slicesAhead) {
+        boolean isPlain = bytesTotal > 0 && !text.isPacked();
+        if (isPlain && bytesTotal < Math.min(SLICED_BYTES_MIN, reading.sliceBytes())) {
+            return false;
+        }
+        boolean isShort = isPlain && again != null && bytesTotal <= 2L * reading.sliceBytes();
+        ValueFile values = isPlain && !isShort ? openValueFile(reading) : null;
+        long from = textOffset();
+        TextSlices sliced = values != null
+                ? TextSlices.ofFile(values, text.markBytes(), from, parser, reading)
+                : TextSlices.ofStream(
+                        new Rest(name, text, ByteBuffer.wrap(buffer, position, limit - position)),
+                        from,
+                        parser,
+                        reading);
+        slices = sliced;
+        bytesReadBeforeSlices = text.counted().count;
+        buffer = new byte[FIRST_BUFFER_BYTES];
+        discardBuffer(from);
+        sliced.start(slicesAhead, isShort);
+        return true;
+    }
+
+    /** Consumes the records that were parsed from here on. Returns null if there are none. A record must start here. */
+    public TextSlices.@Nullable Rows nextRows() throws IOException {
+        TextSlices.Rows rows = slices == null ? null : slices.rowsAt(textOffset());
+        if (rows != null) {
+            if (rows.end() < textBytesRead) {
+                position += (int) (rows.end() - textOffset());
+            } else {
+                discardBuffer(rows.end());
+            }
+        }
+        return rows;
+    }
+
+    /** Returns null unless a regular file holds the text verbatim. */
+    private @Nullable ValueFile openValueFile(BlockReading reading) {
+        if (file == null
+                || !encoding().equals(UTF_8)
+                || !Files.isRegularFile(file)
+                || !reading.ahead().tryAddValueFile()) {
+            return null;
+        }
+        try {
+            return ValueFile.open(file);
+        } catch (IOException e) {
+            LOG.debug("{}: cannot memory-map the file; reading it as a stream", file, e);
+            return null;
+        }
+    }
+
+    private void discardBuffer(long place) {
+        textBytesRead = place;
+        position = 0;
+        limit = 0;
+    }
+
+    boolean isReopenable() {
+        return again != null;
+    }
+
+    /** Seeks in a reopenable input. The skipped part is read again only if it is compressed or in another encoding. */
+    void moveTo(long place) throws IOException {
+        if (again == null) {
+            throw new IllegalStateException(name + " cannot be read twice");
+        }
+        close();
+        slices = null;
+        text = again.open();
+        try {
+            text.in().skipNBytes(place);
+        } catch (EOFException e) {
+            throw new IOException(name + ": file changed while it was being read", e);
+        }
+        discardBuffer(place);
+    }
+
+    /**
+     * Throws if a bounded read-ahead finds the input corrupt. In compressed inputs the checksums follow the data, so garbage is read before
+     * it is detected. The input cannot be read afterwards.
+     */
+    public void requireUndamaged() throws IOException {
+        if (damage != null) {
+            throw damage;
+        }
+        long end = textBytesRead + CHECKED_AHEAD_BYTES_MAX;
+        while (text.isPacked() && textBytesRead < end && fill()) {
+            // Read only to reach the checksum at the end.
+        }
+    }
+
+    public long bytesRead() {
+        return slices == null ? text.counted().count : Math.max(bytesReadBeforeSlices, slices.inputBytesRead());
+    }
+
+    public long bytesTotal() {
+        return bytesTotal;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (slices == null) {
+            text.close();
+        } else {
+            // This also ends a blocked read. The slices close the decoders when no thread uses them.
+            try (TextSlices ignored = slices) {
+                text.counted().close();
+            }
+        }
+    }
+
+    private boolean fill() throws IOException {
+        if (limit == buffer.length && limit < BUFFER_BYTES) {
+            buffer = new byte[Math.min(BUFFER_BYTES, 4 * limit)];
+        } else if (buffer.length > 2 * BUFFER_BYTES) {
+            buffer = new byte[BUFFER_BYTES];
+        }
+        int read = readText(buffer, 0, buffer.length);
+        position = 0;
+        limit = Math.max(read, 0);
+        return read > 0;
+    }
+
+    private int readText(byte[] target, int offset, int length) throws IOException {
+        try {
+            int read = slices == null
+                    ? text.read(name, target, offset, length)
+                    : slices.read(textBytesRead, target, offset, length);
+            textBytesRead += Math.max(read, 0);
+            return read;
+        } catch (IOException e) {
+            damage = e;
+            throw e;
+        }
+    }
+
+    private static IOException damaged(String name, IOException e) {
+        return new IOException(
+                name + ": " + InputCompression.exceededLimit(e).orElse("is corrupt or truncated: " + e.getMessage()),
+                e);
+    }
+
+    private static IOException truncated(String name, EOFException e) {
+        return new IOException(name + ": is corrupt or truncated: unexpected end of file", e);
+    }
+
+    /** Counts what is read. */
+    static final class CountingStream extends FilterInputStream {
+        private long count;
+
+        CountingStream(InputStream in) {
+            super(in);
+        }
+
+        long count() {
+            return count;
+        }
+
+        @Override
+        public int read() throws IOException {
+            int read = in.read();
+            count += read >= 0 ? 1 : 0;
+            return read;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int read = in.read(target, offset, length);
+            count += Math.max(read, 0);
+            return read;
+        }
+
+        @Override
+        public long skip(long length) throws IOException {
+            long skipped = in.skip(length);
+            count += skipped;
+            return skipped;
+        }
+    }
+}

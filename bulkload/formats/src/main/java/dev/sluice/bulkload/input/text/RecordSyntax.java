@@ -1,0 +1,24 @@
+package dev.sluice.bulkload.input.text;
+
+/**
+ * The syntax that separates records and fields.
+ *
+ * @param delimiter the field separator; equal to the line end if each line is a single field
+ * @param hasQuotes true if a double-quoted field may contain delimiters, line breaks and doubled quotes
+ * @param skipsBlanks true to strip spaces next to delimiters
+ * @param lineEnd a line feed (preceding carriage returns are dropped) or a carriage return
+ * @param isMysql true for {@code MysqlText}: a backslash protects the next byte, and every byte of a field is data
+ */
+public record RecordSyntax(byte delimiter, boolean hasQuotes, boolean skipsBlanks, byte lineEnd, boolean isMysql) {
+    /** Each line is a record with one field. */
+    public static final RecordSyntax LINES = new RecordSyntax((byte) '\n', false, false, (byte) '\n', false);
+
+    /** Avoids {@link #equals}, whose first call costs a command 20 ms. */
+    public boolean isSame(RecordSyntax other) {
+        return delimiter == other.delimiter
+                && hasQuotes == other.hasQuotes
+                && skipsBlanks == other.skipsBlanks
+                && lineEnd == other.lineEnd
+                && isMysql == other.isMysql;
+    }
+}

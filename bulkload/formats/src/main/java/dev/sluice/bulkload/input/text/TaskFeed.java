@@ -1,0 +1,147 @@
+package dev.sluice.bulkload.input.text;
+
+import dev.sluice.bulkload.work.Futures;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps workers busy with a bounded number of tasks, and gives their results in order to one consumer. Tasks that take time to create, as
+ * by decompression, are created on a separate thread. Waits are uninterruptible: tasks are quick, and the build handles interrupts itself.
+ */
+final class TaskFeed<T> implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskFeed.class);
+
+    /** Not the workers, because a source may block. Each feed uses at most one thread at a time. */
+    private static final Executor FEEDERS = Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "fileset-read");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private final ExecutorService workers;
+    private final Source<T> source;
+    private final Deque<Future<T>> ahead = new ArrayDeque<>();
+    private int aheadMax;
+    private boolean needsThread;
+    private boolean isFeeding;
+    private boolean hasEnded;
+    private boolean isClosed;
+
+    /** One thread at a time uses the source. */
+    interface Source<T> {
+        /** Returns null at the end. */
+        @Nullable
+        Callable<T> next();
+
+        void close() throws IOException;
+    }
+
+    TaskFeed(ExecutorService workers, Source<T> source) {
+        this.workers = workers;
+        this.source = source;
+    }
+
+    void start(int tasksAhead, boolean isSourceSlow) {
+        needsThread = isSourceSlow;
+        resume(tasksAhead);
+    }
+
+    /** Returns the next result, or null at the end. */
+    @Nullable
+    T take(int tasksAhead) throws IOException {
+        Future<T> next = awaitTask();
+        resume(tasksAhead);
+        return next == null ? null : Futures.await(next);
+    }
+
+    /** Does not wait for a source that is in use. Its thread closes it instead. */
+    @Override
+    public void close() throws IOException {
+        synchronized (this) {
+            boolean wasClosed = isClosed;
+            isClosed = true;
+            hasEnded = true;
+            for (Future<T> task : ahead) {
+                task.cancel(false);
+            }
+            ahead.clear();
+            if (wasClosed || isFeeding) {
+                return;
+            }
+        }
+        source.close();
+    }
+
+    private synchronized @Nullable Future<T> awaitTask() {
+        boolean isInterrupted = false;
+        while (ahead.isEmpty() && !hasEnded) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return ahead.pollFirst();
+    }
+
+    private void resume(int tasksAhead) {
+        synchronized (this) {
+            aheadMax = tasksAhead;
+            if (isFeeding || hasEnded || ahead.size() >= aheadMax) {
+                return;
+            }
+            isFeeding = true;
+        }
+        if (needsThread) {
+            FEEDERS.execute(this::feed);
+        } else {
+            feed();
+        }
+    }
+
+    private void feed() {
+        boolean hasRoom = true;
+        while (hasRoom) {
+            try {
+                Callable<T> task = source.next();
+                hasRoom = add(task == null ? null : workers.submit(task), task == null);
+            } catch (RuntimeException | Error e) {
+                hasRoom = add(CompletableFuture.failedFuture(e), true);
+            }
+        }
+    }
+
+    /** Returns false if feeding must pause or end. */
+    private synchronized boolean add(@Nullable Future<T> task, boolean isLast) {
+        if (isClosed) {
+            closeAbandonedSource();
+        } else if (task != null) {
+            ahead.addLast(task);
+        }
+        hasEnded |= isLast;
+        isFeeding = !hasEnded && ahead.size() < aheadMax;
+        notifyAll();
+        return isFeeding;
+    }
+
+    private void closeAbandonedSource() {
+        try {
+            source.close();
+        } catch (IOException e) {
+            LOG.debug("cannot close an input that is no longer needed", e);
+        }
+    }
+}
