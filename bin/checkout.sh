@@ -92,7 +92,7 @@ keep_classes() {
   rm -f "$kept_classes"
   # shellcheck disable=SC2086 # the options must be split into words
   {
-    "$java" $native -XX:TieredStopAtLevel=1 -cp "$home/dist/target/lib/*" dev.sluice.dist.onebox.TrainingCluster "$scratch/cluster" \
+    "$java" $native -XX:TieredStopAtLevel=1 -cp "$home/dist/target/lib/*" dev.sluice.dist.onebox.ClassArchiveCluster "$scratch/cluster" \
       "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/load" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
       load "$scratch/rows.tsv" --no-header --app=rows --partitions=1 --timeout=20s || : >"$scratch/load"
     "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/build" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \

@@ -48,13 +48,13 @@ final class BuildVariantRunner {
             command.addAll(isPlain ? plainArguments() : spark.arguments());
             command.addAll(List.of(
                     input.file().toString(),
-                    (isPlain ? root : root.resolve(SetTotals.LOCATION.directory())).toString(),
+                    (isPlain ? root : root.resolve(FileSetTotals.LOCATION.directory())).toString(),
                     Integer.toString(fileset.partitions()),
                     report.toString()));
             MeasuredProcess process = MeasuredProcess.run(command, place, place.resolve("log"), stop);
             return isPlain
                     ? plain(input, process, root, ReportFile.read(report))
-                    : built(input, process, job(ReportFile.read(report)), SetTotals.read(root));
+                    : built(input, process, job(ReportFile.read(report)), FileSetTotals.read(root));
         } finally {
             new LocalFileSystem().deleteTree(place);
         }
@@ -82,7 +82,7 @@ final class BuildVariantRunner {
     }
 
     private static BuildVariantRun built(
-            CsvInput input, MeasuredProcess process, BuildVariantRun.@Nullable Job job, SetTotals set) {
+            CsvInput input, MeasuredProcess process, BuildVariantRun.@Nullable Job job, FileSetTotals set) {
         return new BuildVariantRun(input, process, job, set.rows(), set.bytes());
     }
 }

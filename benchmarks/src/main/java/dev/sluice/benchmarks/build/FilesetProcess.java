@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
 
 /** Runs {@code sluice fileset build} through the launcher, as users do. */
 record FilesetProcess(Path launcher, Path directory, int partitions, StopSignal stop) {
-    record Result(MeasuredProcess process, SetTotals set) {}
+    record Result(MeasuredProcess process, FileSetTotals set) {}
 
     /**
      * Builds a set, measures it, and deletes it.
@@ -31,11 +31,11 @@ record FilesetProcess(Path launcher, Path directory, int partitions, StopSignal 
                     input.toString(),
                     "--root=" + root,
                     "--partitions=" + partitions,
-                    "--cluster=" + SetTotals.LOCATION.cluster(),
-                    "--app=" + SetTotals.LOCATION.app()));
+                    "--cluster=" + FileSetTotals.LOCATION.cluster(),
+                    "--app=" + FileSetTotals.LOCATION.app()));
             command.addAll(options);
             MeasuredProcess process = MeasuredProcess.run(command, place, place.resolve("log"), stop, sampler);
-            return new Result(process, SetTotals.read(root));
+            return new Result(process, FileSetTotals.read(root));
         } finally {
             new LocalFileSystem().deleteTree(place);
         }

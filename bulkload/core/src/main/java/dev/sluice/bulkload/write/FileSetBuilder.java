@@ -121,7 +121,7 @@ public final class FileSetBuilder {
             return thread;
         });
         boolean isComplete = false;
-        try (RunSet runs = new RunSet(temporary, partitionCount, plan.runBufferBytes())) {
+        try (SortedRuns runs = new SortedRuns(temporary, partitionCount, plan.runBufferBytes())) {
             long pageBytes = rows instanceof BlockSource source && source.hasPages() ? plan.pageBytes() : 0;
             Build build = new Build(
                     set, runs, temporary, workers, stop, new BuildProgressTracker(listener), badRowListener, pageBytes);
@@ -156,7 +156,7 @@ public final class FileSetBuilder {
     /** One run of the builder. */
     private final class Build {
         private final FileSetUploader set;
-        private final RunSet runs;
+        private final SortedRuns runs;
         private final Path temporary;
         private final ExecutorService workers;
         private final StopSignal stop;
@@ -173,7 +173,7 @@ public final class FileSetBuilder {
 
         Build(
                 FileSetUploader set,
-                RunSet runs,
+                SortedRuns runs,
                 Path temporary,
                 ExecutorService workers,
                 StopSignal stop,

@@ -13,7 +13,7 @@ public final class StoredRowSorter implements AutoCloseable {
     private final MemoryPlan plan;
     private final int partitionCount;
     private final SortBuffer buffer;
-    private final RunSet runs;
+    private final SortedRuns runs;
     private final StopSignal stop;
     private int largestRowBytes = 1;
     private long duplicates;
@@ -23,7 +23,7 @@ public final class StoredRowSorter implements AutoCloseable {
         this.plan = MemoryPlan.of(options.withThreads(1));
         this.partitionCount = options.info().partitionCount();
         this.buffer = new SortBuffer(partitionCount, plan.mergeBytesMax());
-        this.runs = new RunSet(directory, partitionCount, plan.runBufferBytes());
+        this.runs = new SortedRuns(directory, partitionCount, plan.runBufferBytes());
         this.stop = stop;
     }
 

@@ -111,7 +111,7 @@ public final class FileSetExporter {
     /** Parquet declares column types before the first row, so finding the columns that hold only text takes a pass of its own. */
     private ParquetOutput.TextColumns textColumns(BulkLoadInfo info)
             throws SourceException, IOException, StoppedException {
-        SetRows set = setRows(info);
+        FileSetRowReader set = setRows(info);
         boolean[] isText = {true, true, true};
         for (int partition = 0;
                 partition < info.partitionCount() && (isText[0] || isText[1] || isText[2]);
@@ -126,8 +126,9 @@ public final class FileSetExporter {
         return new ParquetOutput.TextColumns(isText[0], isText[1], isText[2]);
     }
 
-    private void readAll(BulkLoadInfo info, SetRows.Sink sink) throws SourceException, IOException, StoppedException {
-        SetRows set = setRows(info);
+    private void readAll(BulkLoadInfo info, FileSetRowReader.Sink sink)
+            throws SourceException, IOException, StoppedException {
+        FileSetRowReader set = setRows(info);
         for (int partition = 0; partition < info.partitionCount(); partition++) {
             int done = partition;
             expiredRows += set.read(partition, row -> {
@@ -144,8 +145,8 @@ public final class FileSetExporter {
         }
     }
 
-    private SetRows setRows(BulkLoadInfo info) {
-        return new SetRows(copies, info, settings.includesExpired(), settings.nowWallMs(), stop);
+    private FileSetRowReader setRows(BulkLoadInfo info) {
+        return new FileSetRowReader(copies, info, settings.includesExpired(), settings.nowWallMs(), stop);
     }
 
     private void count(ExportedRow row, long recordBytes) {

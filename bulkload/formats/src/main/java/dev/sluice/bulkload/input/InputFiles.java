@@ -75,7 +75,7 @@ final class InputFiles implements BlockSource {
     private final Deque<RowSource> openedAhead = new ArrayDeque<>();
 
     private int openAheadEnd = Integer.MAX_VALUE;
-    private @Nullable FilesAhead textAhead;
+    private @Nullable FilePrefetcher textAhead;
 
     /** The value of {@code next} when text files were last opened ahead. */
     private int textAheadAt;
@@ -373,7 +373,7 @@ final class InputFiles implements BlockSource {
             return;
         }
         textAheadAt = next;
-        FilesAhead files = textAhead == null ? new FilesAhead(reading) : textAhead;
+        FilePrefetcher files = textAhead == null ? new FilePrefetcher(reading) : textAhead;
         textAhead = files;
         for (int index = next + files.size(); index < inputs.size(); index++) {
             Input input = inputs.get(index);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class PartitionOutput implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 * 1024;
 
-    private final SetDirectory set;
+    private final FileSetDirectory set;
     private final int partition;
     private final String namePrefix;
     private final Consumer<org.apache.hadoop.fs.Path> beforeUpload;
@@ -44,7 +44,7 @@ final class PartitionOutput implements AutoCloseable {
 
     /** {@code beforeUpload} is called with each file's target path before its upload starts. */
     PartitionOutput(
-            SetDirectory set,
+            FileSetDirectory set,
             int partition,
             String namePrefix,
             Path localDirectory,

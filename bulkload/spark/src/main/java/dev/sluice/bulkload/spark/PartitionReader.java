@@ -35,11 +35,11 @@ import scala.Tuple2;
 final class PartitionReader implements FlatMapFunction<Iterator<Tuple2<Integer, String>>, Row> {
     private final String location;
     private final String tempDir;
-    private final List<SetColumn> columns;
+    private final List<FileSetColumn> columns;
     private final Broadcast<SerializableConfiguration> conf;
 
     PartitionReader(
-            String location, String tempDir, List<SetColumn> columns, Broadcast<SerializableConfiguration> conf) {
+            String location, String tempDir, List<FileSetColumn> columns, Broadcast<SerializableConfiguration> conf) {
         this.location = location;
         this.tempDir = tempDir;
         this.columns = new ArrayList<>(columns);
@@ -57,7 +57,7 @@ final class PartitionReader implements FlatMapFunction<Iterator<Tuple2<Integer, 
         Path local = LocalDirectory.create(tempDir);
         TaskContext.get().addTaskCompletionListener((TaskCompletionListener) context -> LocalDirectory.delete(local));
         List<Path> copies = new ArrayList<>();
-        try (SetDirectory set = SetDirectory.of(location, conf.value().value())) {
+        try (FileSetDirectory set = FileSetDirectory.of(location, conf.value().value())) {
             for (SstFile file : manifest(partition, part._2()).files()) {
                 copies.add(copy(set.file(partition, file.name().value()), file, set, local));
             }
@@ -75,7 +75,7 @@ final class PartitionReader implements FlatMapFunction<Iterator<Tuple2<Integer, 
         }
     }
 
-    private static Path copy(org.apache.hadoop.fs.Path source, SstFile file, SetDirectory set, Path local)
+    private static Path copy(org.apache.hadoop.fs.Path source, SstFile file, FileSetDirectory set, Path local)
             throws IOException {
         Path copy = local.resolve(file.name().value());
         MessageDigest md5 = PartitionOutput.newMd5();

@@ -46,10 +46,10 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
     public BaseRelation createRelation(SQLContext context, scala.collection.immutable.Map<String, String> parameters) {
         Map<String, String> options = javaMap(parameters);
         Configuration conf = HadoopSettings.of(context.sparkSession(), options);
-        try (SetDirectory set = SetDirectory.of(WriteOptions.path(options), conf)) {
+        try (FileSetDirectory set = FileSetDirectory.of(WriteOptions.path(options), conf)) {
             // Fail now if the set is missing, rather than at the first query.
             set.readInfo();
-            return new SetRelation(context, set.location(), conf, WriteOptions.tempDir(options));
+            return new FileSetRelation(context, set.location(), conf, WriteOptions.tempDir(options));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -67,12 +67,12 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
             throw cannotAppend();
         }
         SaveMode mode = requestedMode(context.sparkContext(), passedMode);
-        try (SetDirectory set = SetDirectory.of(WriteOptions.path(options), conf)) {
+        try (FileSetDirectory set = FileSetDirectory.of(WriteOptions.path(options), conf)) {
             WriteOptions write = WriteOptions.parse(options, set.app());
             InputColumns columns = InputColumns.resolve(data, options);
-            SetRelation relation = new SetRelation(context, set.location(), conf, write.tempDir());
+            FileSetRelation relation = new FileSetRelation(context, set.location(), conf, write.tempDir());
             if (mode == SaveMode.Overwrite || !set.exists()) {
-                SetJob.run(set, conf, write, mode, columns.of(data));
+                FileSetWriteJob.run(set, conf, write, mode, columns.of(data));
                 relation.refreshCachedQueries();
             } else if (mode == SaveMode.Ignore) {
                 LOG.info("{}: the set exists and is left unchanged", set.location());
@@ -87,7 +87,7 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
         }
     }
 
-    static IOException alreadyExists(SetDirectory set) {
+    static IOException alreadyExists(FileSetDirectory set) {
         return new FileAlreadyExistsException(set.location()
                 + ": the set already exists; mode(\"overwrite\") replaces it, mode(\"ignore\") leaves it");
     }

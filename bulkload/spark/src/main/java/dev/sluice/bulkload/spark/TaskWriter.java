@@ -43,7 +43,7 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
             return new ArrayList<Row>().iterator();
         }
         Configuration hadoop = conf.value().value();
-        SetDirectory set = SetDirectory.of(location, hadoop);
+        FileSetDirectory set = FileSetDirectory.of(location, hadoop);
         Attempt attempt;
         try {
             attempt = new Attempt(set, TaskContext.get());
@@ -56,13 +56,13 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
     }
 
     private final class Attempt {
-        private final SetDirectory set;
+        private final FileSetDirectory set;
         private final TaskContext context;
         private final Path local;
         private final List<org.apache.hadoop.fs.Path> uploads = new ArrayList<>();
         private boolean isComplete;
 
-        private Attempt(SetDirectory set, TaskContext context) throws IOException {
+        private Attempt(FileSetDirectory set, TaskContext context) throws IOException {
             this.set = set;
             this.context = context;
             this.local = LocalDirectory.create(options.tempDir());

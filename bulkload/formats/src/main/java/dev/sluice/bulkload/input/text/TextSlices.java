@@ -24,7 +24,7 @@ public final class TextSlices implements AutoCloseable {
     private final @Nullable ValueFile file;
     private final int markBytes;
     private final @Nullable Stream stream;
-    private final TaskFeed<Slice> feed;
+    private final OrderedTaskQueue<Slice> feed;
 
     /** The offset of the next slice. Only the feed uses it. */
     private long begun;
@@ -85,7 +85,7 @@ public final class TextSlices implements AutoCloseable {
         this.file = file;
         this.markBytes = markBytes;
         this.stream = stream;
-        this.feed = new TaskFeed<>(reading.workers(), new Source());
+        this.feed = new OrderedTaskQueue<>(reading.workers(), new Source());
     }
 
     /** Slices a file that holds the text verbatim after a byte order mark. The workers read it, and long values stay in it. */
@@ -202,7 +202,7 @@ public final class TextSlices implements AutoCloseable {
         return new Rows(block.trimmed(), slice.from + parsed.end(), parsed.lines(), parsed.onUse());
     }
 
-    private final class Source implements TaskFeed.Source<Slice> {
+    private final class Source implements OrderedTaskQueue.Source<Slice> {
         @Override
         public @Nullable Callable<Slice> next() {
             return hasEnded ? null : file != null ? nextOf(file) : stream != null ? nextOf(stream) : null;

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which files are kept and which are deleted. */
-class SetCommitTest {
+class FileSetCommitTest {
     private static final String JOB = "job2-";
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final WriteOptions OPTIONS = new WriteOptions(2, "orders", 0, 1024, Compression.LZ4, "", "");
@@ -38,7 +38,7 @@ class SetCommitTest {
     void anOlderSetAndFilesOfAttempts() throws IOException {
         put("0/job1-1-00001.sst");
         put("3/job1-2-00001.sst");
-        try (SetCommit older = new SetCommit(
+        try (FileSetCommit older = new FileSetCommit(
                 set(),
                 "job1-",
                 new WriteOptions(4, "orders", 0, 1, Compression.LZ4, "", ""),
@@ -60,7 +60,7 @@ class SetCommitTest {
 
     @Test
     void filesNotReferencedByTheNewSetAreDeleted() throws IOException {
-        try (SetCommit commit = new SetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
             commit.publish(Map.of(0, written(0, "job2-8-00001.sst")));
         }
         assertThat(WrittenSet.names(root))
@@ -74,7 +74,7 @@ class SetCommitTest {
 
     @Test
     void aJobThatPublishesNothingDeletesItsFiles() throws IOException {
-        try (SetCommit commit = new SetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
             assertThat(commit).isNotNull();
         }
         assertOlderSetIsAlone();
@@ -82,7 +82,7 @@ class SetCommitTest {
 
     @Test
     void aSetCreatedDuringAJobWithoutOverwriteStays() throws IOException {
-        try (SetCommit commit = new SetCommit(set(), JOB, OPTIONS, Optional.empty(), true, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), true, NOW_MS)) {
             assertThatThrownBy(() -> commit.publish(Map.of(0, written(0, "job2-8-00001.sst"))))
                     .hasMessageContaining("another writer wrote the set while this job was running");
         }
@@ -94,7 +94,7 @@ class SetCommitTest {
         List<SstFile> files = java.util.stream.IntStream.rangeClosed(0, Manifest.FILES_MAX)
                 .mapToObj(i -> new SstFile(new SstFileName(JOB + i), 1, ""))
                 .toList();
-        try (SetCommit commit = new SetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
             assertThatThrownBy(() -> commit.publish(Map.of(0, new WrittenPartition(0, new Manifest(files), 1, 0))))
                     .hasMessageContaining("increase option fileSize");
         }
@@ -107,7 +107,7 @@ class SetCommitTest {
         BulkLoadInfo info = set().readInfo();
         Manifest manifest = set().readManifest(info, 0);
         FaultyFileSystem.failOnOpen(file -> file.getName().equals(name));
-        try (SetCommit commit = new SetCommit(faultySet(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(faultySet(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
             assertThatThrownBy(() -> commit.publish(Map.of(0, written(0, "job2-8-00001.sst"))))
                     .hasMessageContaining(name + ": the test lets this fail");
         }
@@ -120,7 +120,7 @@ class SetCommitTest {
     void anOlderSetThatIsDamagedIsReplaced() throws IOException {
         put(FileSetLocation.INFO_NAME);
         put("0/" + FileSetLocation.MANIFEST_NAME);
-        try (SetCommit commit = new SetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
+        try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
             commit.publish(Map.of(0, written(0, "job2-8-00001.sst")));
         }
         assertThat(set().readManifest(set().readInfo(), 0).files()).hasSize(1);
@@ -157,13 +157,13 @@ class SetCommitTest {
         }
     }
 
-    private SetDirectory set() throws IOException {
-        return SetDirectory.of("file:" + root.resolve(LOCATION.directory()), new Configuration());
+    private FileSetDirectory set() throws IOException {
+        return FileSetDirectory.of("file:" + root.resolve(LOCATION.directory()), new Configuration());
     }
 
-    private SetDirectory faultySet() throws IOException {
+    private FileSetDirectory faultySet() throws IOException {
         Configuration conf = new Configuration();
         conf.set("fs.faulty.impl", FaultyFileSystem.class.getName());
-        return SetDirectory.of("faulty:" + root.resolve(LOCATION.directory()), conf);
+        return FileSetDirectory.of("faulty:" + root.resolve(LOCATION.directory()), conf);
     }
 }

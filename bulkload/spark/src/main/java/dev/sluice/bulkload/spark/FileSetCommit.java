@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
  * Commits a job's files as a set using {@link SetSwitch}, and deletes those that no manifest lists. Runs on the driver. Closing it without
  * a commit deletes everything the job wrote.
  */
-final class SetCommit implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SetCommit.class);
+final class FileSetCommit implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FileSetCommit.class);
 
-    private final SetDirectory set;
+    private final FileSetDirectory set;
     private final String jobPrefix;
     private final WriteOptions options;
     private final Optional<PrivateKey> signingKey;
@@ -36,8 +36,8 @@ final class SetCommit implements AutoCloseable {
     private boolean isPublished;
 
     /** {@code jobPrefix} is the name prefix of every file that this job's tasks write. */
-    SetCommit(
-            SetDirectory set,
+    FileSetCommit(
+            FileSetDirectory set,
             String jobPrefix,
             WriteOptions options,
             Optional<PrivateKey> signingKey,

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Opens the next text files on workers, so that they are decompressed and parsed before their turn. Rows and errors still reach the reader
  * in the order of the files.
  */
-final class FilesAhead implements AutoCloseable {
+final class FilePrefetcher implements AutoCloseable {
     private static final int SLICES_AHEAD_MIN = 2;
 
     /** A slice that waits takes this many times its size, for its text and rows. */
@@ -44,7 +44,7 @@ final class FilesAhead implements AutoCloseable {
 
     private boolean isClosed;
 
-    FilesAhead(BlockReading reading) {
+    FilePrefetcher(BlockReading reading) {
         this.reading = reading;
         this.filesMax = (int)
                 Math.min(4L * reading.threads(), reading.ahead().bytesMax() / MEMORY_OF_FILE / reading.sliceBytes());

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Keeps workers busy with a bounded number of tasks, and gives their results in order to one consumer. Tasks that take time to create, as
  * by decompression, are created on a separate thread. Waits are uninterruptible: tasks are quick, and the build handles interrupts itself.
  */
-final class TaskFeed<T> implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(TaskFeed.class);
+final class OrderedTaskQueue<T> implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(OrderedTaskQueue.class);
 
     /** Not the workers, because a source may block. Each feed uses at most one thread at a time. */
     private static final Executor FEEDERS = Executors.newCachedThreadPool(task -> {
@@ -46,7 +46,7 @@ final class TaskFeed<T> implements AutoCloseable {
         void close() throws IOException;
     }
 
-    TaskFeed(ExecutorService workers, Source<T> source) {
+    OrderedTaskQueue(ExecutorService workers, Source<T> source) {
         this.workers = workers;
         this.source = source;
     }

@@ -12,7 +12,7 @@ import java.util.List;
  * The sorted runs of a build, in input order. To keep few enough for a single merge, runs of one level are merged into a run of the next
  * level as soon as there are too many. Each row is thus copied only a few times.
  */
-final class RunSet implements AutoCloseable {
+final class SortedRuns implements AutoCloseable {
     private final Path directory;
     private final int partitionCount;
     private final int bufferBytes;
@@ -20,7 +20,7 @@ final class RunSet implements AutoCloseable {
     private int filesMade;
     private long duplicates;
 
-    RunSet(Path directory, int partitionCount, int bufferBytes) {
+    SortedRuns(Path directory, int partitionCount, int bufferBytes) {
         this.directory = directory;
         this.partitionCount = partitionCount;
         this.bufferBytes = bufferBytes;

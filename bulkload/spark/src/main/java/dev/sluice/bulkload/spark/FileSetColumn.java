@@ -8,14 +8,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The columns available when reading a set. */
-enum SetColumn {
+enum FileSetColumn {
     HASH_KEY,
     SORT_KEY,
     VALUE,
     EXPIRES_AT,
     PARTITION;
 
-    static SetColumn of(String columnName) {
+    static FileSetColumn of(String columnName) {
         return Arrays.stream(values())
                 .filter(column -> column.columnName().equals(columnName))
                 .findFirst()

@@ -23,19 +23,19 @@ import org.slf4j.LoggerFactory;
  * The Spark job that writes a set. Shuffles and sorts the rows by partition, writes each partition in one task, and publishes the set once
  * all tasks have succeeded.
  */
-final class SetJob {
-    private static final Logger LOG = LoggerFactory.getLogger(SetJob.class);
+final class FileSetWriteJob {
+    private static final Logger LOG = LoggerFactory.getLogger(FileSetWriteJob.class);
 
-    private SetJob() {}
+    private FileSetWriteJob() {}
 
     /** The data has the columns of {@link InputColumns#of}. */
-    static void run(SetDirectory set, Configuration conf, WriteOptions options, SaveMode mode, Dataset<Row> data)
+    static void run(FileSetDirectory set, Configuration conf, WriteOptions options, SaveMode mode, Dataset<Row> data)
             throws IOException {
         long nowWallMs = System.currentTimeMillis();
         String jobPrefix = BuildName.of(nowWallMs) + "-";
         Optional<PrivateKey> signingKey = options.readSigningKey();
-        try (SetCommit commit =
-                new SetCommit(set, jobPrefix, options, signingKey, mode != SaveMode.Overwrite, nowWallMs)) {
+        try (FileSetCommit commit =
+                new FileSetCommit(set, jobPrefix, options, signingKey, mode != SaveMode.Overwrite, nowWallMs)) {
             Map<Integer, WrittenPartition> written = write(set, conf, options, jobPrefix, nowWallMs, data);
             commit.publish(written);
             LOG.info(
@@ -55,7 +55,7 @@ final class SetJob {
     }
 
     private static Map<Integer, WrittenPartition> write(
-            SetDirectory set,
+            FileSetDirectory set,
             Configuration conf,
             WriteOptions options,
             String jobPrefix,

@@ -22,14 +22,14 @@ import org.apache.hadoop.fs.Path;
  *
  * <p>The local file system is used in raw mode, so that Hadoop does not add its checksum files to the set.
  */
-final class SetDirectory implements AutoCloseable {
+final class FileSetDirectory implements AutoCloseable {
     private final FileSystem files;
     private final Path directory;
     private final FileSetLocation names;
     /** The file system as it was opened, which may wrap {@link #files}. */
     private final FileSystem opened;
 
-    private SetDirectory(FileSystem files, Path directory, FileSetLocation names, FileSystem opened) {
+    private FileSetDirectory(FileSystem files, Path directory, FileSetLocation names, FileSystem opened) {
         this.files = files;
         this.directory = directory;
         this.names = names;
@@ -37,7 +37,7 @@ final class SetDirectory implements AutoCloseable {
     }
 
     /** Opens the directory. Throws {@link IllegalArgumentException} if the path is not a valid set location. */
-    static SetDirectory of(String path, Configuration conf) throws IOException {
+    static FileSetDirectory of(String path, Configuration conf) throws IOException {
         // Hadoop's cache ignores the configuration, so a cached file system may be connected to another store.
         FileSystem files = FileSystem.newInstance(new Path(path).toUri(), conf);
         try {
@@ -48,7 +48,7 @@ final class SetDirectory implements AutoCloseable {
         }
     }
 
-    private static SetDirectory in(FileSystem files, String path) {
+    private static FileSetDirectory in(FileSystem files, String path) {
         Path directory = new Path(path).makeQualified(files.getUri(), files.getWorkingDirectory());
         Path cluster = directory.getParent();
         Path root = cluster == null ? null : cluster.getParent();
@@ -62,7 +62,7 @@ final class SetDirectory implements AutoCloseable {
             throw new IllegalArgumentException(
                     path + ": expected the directory of a set, <root>/<cluster>/<app>: " + e.getMessage(), e);
         }
-        return new SetDirectory(
+        return new FileSetDirectory(
                 files instanceof ChecksumFileSystem checked ? checked.getRawFileSystem() : files,
                 directory,
                 names,

@@ -32,14 +32,14 @@ import org.slf4j.LoggerFactory;
 import scala.Tuple2;
 
 /** A Spark relation over a set as of the start of each query. Each non-empty partition is read by its own task. */
-final class SetRelation extends BaseRelation implements PrunedScan {
-    private static final Logger LOG = LoggerFactory.getLogger(SetRelation.class);
+final class FileSetRelation extends BaseRelation implements PrunedScan {
+    private static final Logger LOG = LoggerFactory.getLogger(FileSetRelation.class);
     private static final StructType SCHEMA = new StructType()
-            .add(SetColumn.HASH_KEY.columnName(), DataTypes.BinaryType, false)
-            .add(SetColumn.SORT_KEY.columnName(), DataTypes.BinaryType, false)
-            .add(SetColumn.VALUE.columnName(), DataTypes.BinaryType, false)
-            .add(SetColumn.EXPIRES_AT.columnName(), DataTypes.TimestampType, true)
-            .add(SetColumn.PARTITION.columnName(), DataTypes.IntegerType, false);
+            .add(FileSetColumn.HASH_KEY.columnName(), DataTypes.BinaryType, false)
+            .add(FileSetColumn.SORT_KEY.columnName(), DataTypes.BinaryType, false)
+            .add(FileSetColumn.VALUE.columnName(), DataTypes.BinaryType, false)
+            .add(FileSetColumn.EXPIRES_AT.columnName(), DataTypes.TimestampType, true)
+            .add(FileSetColumn.PARTITION.columnName(), DataTypes.IntegerType, false);
 
     private final SQLContext context;
     private final String location;
@@ -49,11 +49,11 @@ final class SetRelation extends BaseRelation implements PrunedScan {
     /** Null in the pattern that {@link #refreshCachedQueries} searches for, which equals every relation with its location. */
     private final @Nullable Map<String, String> settings;
 
-    SetRelation(SQLContext context, String location, Configuration conf, String tempDir) {
+    FileSetRelation(SQLContext context, String location, Configuration conf, String tempDir) {
         this(context, location, conf, tempDir, HadoopSettings.identifying(conf));
     }
 
-    private SetRelation(
+    private FileSetRelation(
             SQLContext context,
             String location,
             Configuration conf,
@@ -72,7 +72,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
      */
     void refreshCachedQueries() {
         SparkSession session = context.sparkSession();
-        SetRelation pattern = new SetRelation(context, location, conf, tempDir, null);
+        FileSetRelation pattern = new FileSetRelation(context, location, conf, tempDir, null);
         try {
             session.sharedState().cacheManager().recacheByPlan(session, LogicalRelation$.MODULE$.apply(pattern, false));
         } catch (RuntimeException e) {
@@ -93,8 +93,8 @@ final class SetRelation extends BaseRelation implements PrunedScan {
 
     @Override
     public RDD<Row> buildScan(String[] requiredColumns) {
-        List<SetColumn> columns =
-                Arrays.stream(requiredColumns).map(SetColumn::of).collect(Collectors.toList());
+        List<FileSetColumn> columns =
+                Arrays.stream(requiredColumns).map(FileSetColumn::of).collect(Collectors.toList());
         JavaSparkContext spark = JavaSparkContext.fromSparkContext(context.sparkContext());
         Broadcast<SerializableConfiguration> sharedConf = spark.broadcast(new SerializableConfiguration(conf));
         List<Tuple2<Integer, String>> parts = parts();
@@ -109,7 +109,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
     /** Spark reuses the rows of an equal relation, and the same location with other settings may be in another store. */
     @Override
     public boolean equals(Object other) {
-        return other instanceof SetRelation relation
+        return other instanceof FileSetRelation relation
                 && relation.location.equals(location)
                 && (settings == null || relation.settings == null || settings.equals(relation.settings));
     }
@@ -125,7 +125,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
     }
 
     /** Detects a concurrent replacement. A description without manifest digests could be paired with another set's manifests. */
-    private static void requireStillDescribedBy(BulkLoadInfo info, SetDirectory set) throws IOException {
+    private static void requireStillDescribedBy(BulkLoadInfo info, FileSetDirectory set) throws IOException {
         BulkLoadInfo now;
         try {
             now = set.readInfo();
@@ -142,7 +142,7 @@ final class SetRelation extends BaseRelation implements PrunedScan {
     /** The partitions that have files, each with its manifest. */
     private List<Tuple2<Integer, String>> parts() {
         Map<Integer, Manifest> manifests = new ConcurrentHashMap<>();
-        try (SetDirectory set = SetDirectory.of(location, conf)) {
+        try (FileSetDirectory set = FileSetDirectory.of(location, conf)) {
             BulkLoadInfo info = set.readInfo();
             ParallelFiles.forEach(
                     IntStream.range(0, info.partitionCount()).boxed().toList(),

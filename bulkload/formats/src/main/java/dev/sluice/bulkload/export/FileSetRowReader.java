@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /** Reads the rows that a cluster would serve after restoring a set. Each partition is fully verified before its first row is passed on. */
-final class SetRows {
+final class FileSetRowReader {
     private final PartitionCopies copies;
     private final FileSetSource source;
     private final BulkLoadInfo info;
@@ -28,7 +28,8 @@ final class SetRows {
     private final long nowWallMs;
     private final StopSignal stop;
 
-    SetRows(PartitionCopies copies, BulkLoadInfo info, boolean includesExpired, long nowWallMs, StopSignal stop) {
+    FileSetRowReader(
+            PartitionCopies copies, BulkLoadInfo info, boolean includesExpired, long nowWallMs, StopSignal stop) {
         this.copies = copies;
         this.source = copies.source();
         this.info = info;

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /** Gives the build a temporary cluster, to record which classes {@code sluice load} needs in the class data archive. */
-public final class TrainingCluster {
+public final class ClassArchiveCluster {
     private static final int READY_TIMEOUT_MS = 30_000;
 
-    private TrainingCluster() {}
+    private ClassArchiveCluster() {}
 
     /** Starts a cluster in the directory {@code args[0]}, and runs the remaining arguments as a command with its {@code --meta}. */
     public static void main(String[] args) throws IOException, InterruptedException {

@@ -10,11 +10,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** The size of a file set, according to its manifests. */
-record SetTotals(long rows, long bytes) {
+record FileSetTotals(long rows, long bytes) {
     /** Where the benchmark's builds write, below their root. */
     static final FileSetLocation LOCATION = new FileSetLocation("", "benchmark", "rows");
 
-    static SetTotals read(Path root) throws IOException {
+    static FileSetTotals read(Path root) throws IOException {
         long rows = 0;
         long bytes = 0;
         try (LocalBlockStore store = LocalBlockStore.below(root)) {
@@ -28,6 +28,6 @@ record SetTotals(long rows, long bytes) {
         } catch (SourceException e) {
             throw new IOException("cannot read the file set: " + e.getMessage(), e);
         }
-        return new SetTotals(rows, bytes);
+        return new FileSetTotals(rows, bytes);
     }
 }
