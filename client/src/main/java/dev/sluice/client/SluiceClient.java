@@ -2,10 +2,10 @@ package dev.sluice.client;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.net.HostNames;
-import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.RpcClient;
-import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
+import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.security.Tls;
 import dev.sluice.common.security.TlsSettings;
 import dev.sluice.common.time.EventLoop;

@@ -1,6 +1,6 @@
 package dev.sluice.common.metrics;
 
-import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.rpc.server.RpcMeter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Measurement;

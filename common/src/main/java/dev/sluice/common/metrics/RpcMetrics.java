@@ -1,6 +1,6 @@
 package dev.sluice.common.metrics;
 
-import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.rpc.server.RpcMeter;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;

@@ -26,8 +26,7 @@ public record FormatVersions(int written, int newest) {
     }
 
     /** Explains why the two servers are incompatible and how to fix it; null if they are compatible. */
-    @Nullable
-    String refusal(FormatVersions other) {
+    public @Nullable String refusal(FormatVersions other) {
         if (other.written > newest) {
             return "format version " + other.written + " is newer than " + newest
                     + ", the newest that this server supports: upgrade this server first";

@@ -70,7 +70,7 @@ public final class InternalRpcs {
             new Rpc<>("SLUICE_META_IMAGE", MetaImageRequest::new, MetaImageReply::new);
 
     /** The first request on every connection between servers; handled inside this package. */
-    static final Rpc<Hello, HelloReply> HELLO = new Rpc<>("SLUICE_HELLO", Hello::new, HelloReply::new);
+    public static final Rpc<Hello, HelloReply> HELLO = new Rpc<>("SLUICE_HELLO", Hello::new, HelloReply::new);
 
     private InternalRpcs() {}
 }

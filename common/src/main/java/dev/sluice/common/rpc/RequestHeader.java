@@ -33,7 +33,7 @@ public record RequestHeader(
         return new RequestHeader(gpid, timeoutMs, partitionHash, false);
     }
 
-    RequestHeader withBodyBytes(int bytes) {
+    public RequestHeader withBodyBytes(int bytes) {
         return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bytes, epoch);
     }
 

@@ -1,9 +1,8 @@
 /**
  * RPCs and streams between processes, using the framing of the Pegasus client protocol.
  *
- * <p>Start with {@link dev.sluice.common.rpc.RpcClient} and {@link dev.sluice.common.rpc.RpcHandlers}. The Netty implementation is {@link
- * dev.sluice.common.rpc.NettyRpcServer} and {@link dev.sluice.common.rpc.NettyRpcClient}. Task codes are defined in {@link
- * dev.sluice.common.rpc.DataRpcs}, {@link dev.sluice.common.rpc.AdminRpcs} and {@link dev.sluice.common.rpc.InternalRpcs}. The transport
+ * <p>Start with {@link dev.sluice.common.rpc.RpcClient} and {@link dev.sluice.common.rpc.RpcHandlers}. Task codes are
+ * defined in {@code DataRpcs}, {@code AdminRpcs} and {@code InternalRpcs}. The subpackages implement the transport on Netty, which
  * interprets only the hello between servers and the authentication messages.
  *
  * <p>Decoding is bounded by the frame size, and bad input affects only its own connection.

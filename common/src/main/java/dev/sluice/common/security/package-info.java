@@ -1,7 +1,7 @@
 /**
  * TLS with certificate reloading, Kerberos authentication, and authorization. Start with {@link dev.sluice.common.security.AccessRules}.
  *
- * <p>This package is independent of request types; {@code dev.sluice.common.rpc} enforces its decisions.
+ * <p>This package is independent of request types; {@code dev.sluice.common.rpc.server} enforces its decisions.
  */
 @NullMarked
 package dev.sluice.common.security;

@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.NettyRpcClient;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.client.NettyRpcClient;
 import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.admin.AppEnvOperation;
 import dev.sluice.wire.admin.AppInfo;

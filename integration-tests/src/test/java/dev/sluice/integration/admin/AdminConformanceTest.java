@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.common.rpc.NettyRpcClient;
-import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
+import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import java.io.InputStream;

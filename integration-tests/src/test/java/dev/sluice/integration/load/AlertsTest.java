@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.ScheduleChange;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.rpc.RpcMeter;
+import dev.sluice.common.rpc.server.RpcMeter;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import io.netty.pkitesting.CertificateBuilder;

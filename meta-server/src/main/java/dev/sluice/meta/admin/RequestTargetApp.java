@@ -1,6 +1,6 @@
 package dev.sluice.meta.admin;
 
-import dev.sluice.common.rpc.RpcAuthorizer;
+import dev.sluice.common.rpc.server.RpcAuthorizer;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.BackupSchedule;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.common.rpc.NettyRpcClient;
-import dev.sluice.common.rpc.NettyRpcServer;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
-import dev.sluice.common.rpc.RpcIo;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
+import dev.sluice.common.rpc.server.NettyRpcServer;
+import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.leader.Decision;

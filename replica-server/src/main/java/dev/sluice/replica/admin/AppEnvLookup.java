@@ -1,7 +1,7 @@
 package dev.sluice.replica.admin;
 
 import dev.sluice.common.rpc.RequestHeader;
-import dev.sluice.common.rpc.RpcAuthorizer;
+import dev.sluice.common.rpc.server.RpcAuthorizer;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.lifecycle.Replicas;

@@ -1,0 +1,231 @@
+package dev.sluice.common.rpc.client;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.RpcException;
+import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.codec.ReplyFrame;
+import dev.sluice.common.rpc.transport.HelloHandshake;
+import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.common.security.Tls;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A client's connection to one server, with its pending calls. The state is confined to the connection's event loop. */
+final class CallConnection implements ClientConnection.User {
+    private static final Logger LOG = LoggerFactory.getLogger(CallConnection.class);
+
+    /** The connection is closed after this many consecutive timeouts without any reply. */
+    private static final int SILENT_TIMEOUTS_MAX = 3;
+
+    private static final long SWEEP_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private final NettyRpcClient client;
+    private final NettyRpcClient.Key key;
+    private final String helloClusterId;
+    private final RpcLimits limits;
+    private final EventLoop loop;
+    private final ClientConnection connection;
+    private final PendingCalls pending = new PendingCalls(ClientConnection.HELLO_SEQUENCE_ID);
+    private List<PendingCall<?>> beforeReady = new ArrayList<>();
+    private @Nullable Channel channel;
+    private boolean closed;
+    /** The number of calls that other threads have queued for the event loop. */
+    private final AtomicInteger handedOver = new AtomicInteger();
+
+    private int silentTimeouts;
+    private long nextSweepNanos = Long.MAX_VALUE;
+    private boolean sweepPlanned;
+    private @Nullable Future<?> sweepTimer;
+
+    CallConnection(
+            NettyRpcClient client,
+            NettyRpcClient.Key key,
+            @Nullable HelloHandshake helloDesk,
+            RpcLimits limits,
+            @Nullable Tls tls,
+            RpcIo io) {
+        this.client = client;
+        this.key = key;
+        this.limits = limits;
+        helloClusterId = helloDesk == null ? "" : helloDesk.clusterId();
+        loop = io.group().next();
+        connection = new ClientConnection(key.target(), helloDesk, limits, tls, this);
+        loop.execute(() -> connection.connect(io, loop));
+    }
+
+    HostPort target() {
+        return key.target();
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** This server's cluster id at the time the connection was opened. */
+    String helloClusterId() {
+        return helloClusterId;
+    }
+
+    /** Submits a call from any thread. Fails it with {@code ERR_BUSY} if too many calls are queued for the event loop. */
+    void handOver(PendingCall<?> call) {
+        if (loop.inEventLoop()) {
+            submit(call);
+            return;
+        }
+        if (handedOver.incrementAndGet() > limits.callsMax()) {
+            handedOver.decrementAndGet();
+            call.fail(new RpcException(
+                    ErrorCode.ERR_BUSY,
+                    target() + ": " + limits.callsMax() + " requests are already waiting to be sent"));
+            return;
+        }
+        loop.execute(() -> {
+            handedOver.decrementAndGet();
+            submit(call);
+        });
+    }
+
+    /** Sends the call, or buffers it until the connection is ready. Runs on the event loop. */
+    private void submit(PendingCall<?> call) {
+        if (closed) {
+            client.submitAgain(call, key);
+            return;
+        }
+        if (pending.size() >= limits.callsMax()) {
+            RpcException busy = new RpcException(
+                    ErrorCode.ERR_BUSY, target() + ": " + pending.size() + " requests are already waiting for replies");
+            loop.execute(() -> call.fail(busy)); // deferred: the caller may retry at once and recurse
+            return;
+        }
+        pending.assignSequenceId(call);
+        Channel open = channel;
+        if (open != null && !call.isAnswered()) {
+            call.writeOneWayTo(open);
+            return;
+        }
+        // Register before writing: the write may find the connection lost, which must fail this call too.
+        pending.add(call);
+        scheduleSweep(call.dueNanos());
+        if (open == null) {
+            beforeReady.add(call);
+        } else {
+            call.writeTo(open);
+        }
+    }
+
+    /** Closes the connection and fails all pending calls. Runs on the event loop. */
+    void close(RpcException why) {
+        connection.close(why);
+    }
+
+    @Override
+    public void onReady(Channel readyChannel) {
+        channel = readyChannel;
+        for (PendingCall<?> call : beforeReady) {
+            if (!pending.contains(call.sequenceId())) {
+                continue; // timed out meanwhile
+            }
+            if (call.isAnswered()) {
+                call.writeTo(readyChannel);
+            } else {
+                pending.remove(call.sequenceId());
+                call.writeOneWayTo(readyChannel);
+            }
+        }
+        beforeReady = List.of();
+    }
+
+    @Override
+    public void onReply(ReplyFrame reply) {
+        silentTimeouts = 0;
+        PendingCall<?> call = pending.remove(reply.sequenceId());
+        if (call == null) {
+            LOG.debug("{}: reply {} arrived too late", target(), reply.sequenceId());
+            return;
+        }
+        call.complete(reply);
+    }
+
+    @Override
+    public void onWritable() {}
+
+    @Override
+    public void onClosed(RpcException why) {
+        closed = true;
+        channel = null;
+        client.forget(key, this);
+        cancelSweep();
+        List<PendingCall<?>> lost = pending.all();
+        pending.clear();
+        beforeReady = List.of();
+        for (PendingCall<?> call : lost) {
+            call.fail(why);
+        }
+    }
+
+    private void scheduleSweep(long dueNanos) {
+        if (sweepPlanned && nextSweepNanos - dueNanos <= 0) {
+            return;
+        }
+        sweepPlanned = true;
+        nextSweepNanos = dueNanos;
+        long delay = Math.max(SWEEP_NANOS_MIN, dueNanos - System.nanoTime());
+        cancelSweep();
+        sweepTimer = loop.schedule(() -> sweep(dueNanos), delay, TimeUnit.NANOSECONDS);
+    }
+
+    private void cancelSweep() {
+        Future<?> timer = sweepTimer;
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    /** Fails expired calls, runs due silence callbacks and schedules the next sweep. */
+    private void sweep(long plannedFor) {
+        if (closed || !sweepPlanned || plannedFor != nextSweepNanos) {
+            return; // superseded by an earlier sweep
+        }
+        sweepPlanned = false;
+        long now = System.nanoTime();
+        List<PendingCall<?>> due = new ArrayList<>();
+        List<Runnable> silent = new ArrayList<>();
+        long earliest = Long.MAX_VALUE;
+        for (PendingCall<?> call : pending.all()) {
+            if (call.deadlineNanos() - now <= 0) {
+                due.add(call);
+                continue;
+            }
+            Runnable onSilence = call.dueNanos() - now <= 0 ? call.takeOnSilence() : null;
+            if (onSilence != null) {
+                silent.add(onSilence);
+            }
+            earliest = Math.min(earliest, call.dueNanos() - now);
+        }
+        for (PendingCall<?> call : due) {
+            pending.remove(call.sequenceId());
+        }
+        if (earliest != Long.MAX_VALUE) {
+            scheduleSweep(now + Math.max(SWEEP_NANOS_MIN, earliest));
+        }
+        for (PendingCall<?> call : due) {
+            call.fail(new RpcException(
+                    ErrorCode.ERR_TIMEOUT, call + " to " + target() + ": timed out waiting for the reply"));
+        }
+        silent.forEach(Runnable::run);
+        silentTimeouts += due.isEmpty() ? 0 : 1;
+        if (silentTimeouts >= SILENT_TIMEOUTS_MAX && channel != null) {
+            close(new RpcException(
+                    ErrorCode.ERR_NETWORK_FAILURE, target() + ": connection closed after timeouts without any reply"));
+        }
+    }
+}

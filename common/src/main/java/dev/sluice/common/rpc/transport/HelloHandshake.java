@@ -1,0 +1,93 @@
+package dev.sluice.common.rpc.transport;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.common.rpc.Responder;
+import dev.sluice.common.rpc.RpcException;
+import dev.sluice.common.rpc.ServerIdentity;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.wire.internal.Hello;
+import dev.sluice.wire.internal.HelloReply;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements the hello handshake between servers, which checks the peer's cluster id and format version. */
+public final class HelloHandshake {
+    private static final Logger LOG = LoggerFactory.getLogger(HelloHandshake.class);
+
+    private final Supplier<ServerIdentity> identity;
+
+    /** The remote server, as identified by its hello. */
+    public record Peer(String clusterId, HostPort address, long incarnation) {}
+
+    public HelloHandshake(Supplier<ServerIdentity> identity) {
+        this.identity = identity;
+    }
+
+    public String clusterId() {
+        return identity.get().clusterId();
+    }
+
+    public Hello hello() {
+        ServerIdentity own = identity.get();
+        return new Hello(own.format(), own.clusterId(), Wire.address(own.address()), own.incarnation())
+                .setNewestFormat(FormatVersions.NEWEST);
+    }
+
+    /** True if the peer belongs to this server's cluster. */
+    public boolean isOfOurCluster(Peer peer) {
+        return !peer.clusterId().isEmpty() && peer.clusterId().equals(clusterId());
+    }
+
+    /** Replies to a hello and returns the peer; null if the hello was rejected. */
+    public @Nullable Peer receive(Hello hello, Responder<HelloReply> responder) {
+        String said = hello.getClusterId() == null ? "" : hello.getClusterId();
+        Optional<HostPort> from = Wire.find(hello.getSender());
+        Refusal refusal = from.isEmpty()
+                ? Refusal.NO_SENDER
+                : refusal(FormatVersions.announced(hello.getFormatVersion(), hello.getNewestFormat()), said);
+        responder.reply(
+                new HelloReply(Wire.error(refusal.error()), identity.get().format(), clusterId(), refusal.hint())
+                        .setNewestFormat(FormatVersions.NEWEST));
+        if (!refusal.error().isOk() || from.isEmpty()) {
+            LOG.warn("Handshake from {} refused: {}", hello.getSender(), refusal.hint());
+            return null;
+        }
+        return new Peer(said, from.get(), hello.getIncarnation());
+    }
+
+    /** Validates the reply to our hello. Returns the error, or null on success. */
+    public @Nullable RpcException check(HelloReply reply) {
+        ErrorCode error = reply.getErr() == null ? ErrorCode.ERR_INVALID_DATA : Wire.error(reply.getErr());
+        if (!error.isOk()) {
+            return new RpcException(error, "handshake refused: " + reply.getHint());
+        }
+        String said = reply.getClusterId() == null ? "" : reply.getClusterId();
+        Refusal refusal = refusal(FormatVersions.announced(reply.getFormatVersion(), reply.getNewestFormat()), said);
+        return refusal.error().isOk() ? null : new RpcException(refusal.error(), refusal.hint());
+    }
+
+    private Refusal refusal(FormatVersions formats, String clusterIdSaid) {
+        ServerIdentity own = identity.get();
+        String unreadable = FormatVersions.writing(own.format()).refusal(formats);
+        if (unreadable != null) {
+            return new Refusal(ErrorCode.ERR_VERSION_OUTDATED, unreadable);
+        }
+        boolean bothKnow = !clusterIdSaid.isEmpty() && !own.clusterId().isEmpty();
+        return bothKnow && !clusterIdSaid.equals(own.clusterId())
+                ? new Refusal(
+                        ErrorCode.ERR_CLUSTER_NOT_FOUND,
+                        "the server belongs to cluster '" + clusterIdSaid + "', expected '" + own.clusterId() + "'")
+                : Refusal.NONE;
+    }
+
+    private record Refusal(ErrorCode error, String hint) {
+        static final Refusal NONE = new Refusal(ErrorCode.ERR_OK, "");
+        static final Refusal NO_SENDER =
+                new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "the handshake has no sender address");
+    }
+}

@@ -1,0 +1,57 @@
+package dev.sluice.common.rpc.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.RpcException;
+import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.wire.data.ReadResponse;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.ReferenceCountUtil;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class CallConnectionTest {
+    @Test
+    void writeOnLostConnectionFailsLikePendingCalls() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                RpcIo io = RpcIo.start("test", 1);
+                NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT)) {
+            HostPort address = new HostPort("127.0.0.1", silent.getLocalPort());
+            CallConnection connection = new CallConnection(
+                    client, new NettyRpcClient.Key(address, false), null, RpcLimits.DEFAULT, null, io);
+            EmbeddedChannel losing = new EmbeddedChannel(new ChannelOutboundHandlerAdapter() {
+                @Override
+                public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+                    ReferenceCountUtil.release(message);
+                    connection.onClosed(new RpcException(ErrorCode.ERR_NETWORK_FAILURE, "lost"));
+                }
+            });
+            CompletableFuture<ReadResponse> reply = new CompletableFuture<>();
+            ByteBuf frame = Unpooled.buffer().writeInt(0);
+            long inAMinute = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+
+            connection
+                    .loop()
+                    .submit(() -> {
+                        connection.onReady(losing);
+                        connection.handOver(new PendingCall<>(DataRpcs.GET, reply, frame, 0, inAMinute));
+                    })
+                    .sync();
+
+            assertThat(reply).isCompletedExceptionally();
+            assertThat(frame.refCnt()).isZero();
+        }
+    }
+}
