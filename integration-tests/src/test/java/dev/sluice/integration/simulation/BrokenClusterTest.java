@@ -124,7 +124,7 @@ final class BrokenClusterTest {
                     && replica != null
                     && replica.view().isPrimary()
                     && replica.view().serving()) {
-                byte[] value = replica.engine().get(key.bytes());
+                byte[] value = replica.rows().get(key.bytes());
                 responder.reply(new ReadResponse()
                         .setError(value == null ? 1 : 0)
                         .setValue(Blob.of(value == null ? new byte[0] : StoredValue.userData(value))));
@@ -288,7 +288,7 @@ final class BrokenClusterTest {
                         byte[] key = request.bytes();
                         responder.reply(answer(cache.computeIfAbsent(
                                 ByteBuffer.wrap(key),
-                                each -> Optional.ofNullable(replica.engine().get(key)))));
+                                each -> Optional.ofNullable(replica.rows().get(key)))));
                     } catch (EngineException damaged) {
                         responder.fail(ErrorCode.ERR_INVALID_STATE);
                     }

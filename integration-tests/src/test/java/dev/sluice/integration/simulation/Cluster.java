@@ -527,7 +527,7 @@ final class Cluster implements StateListener {
             // Its reads fail. The run does not end before it is repaired.
             return;
         }
-        try (EngineSnapshot snapshot = replica.engine().snapshot()) {
+        try (EngineSnapshot snapshot = replica.rows().snapshot()) {
             ledger.requireReplayed(
                     replica.gpid(), node.toString(), replica.engine().appliedDecree(), snapshot);
         }

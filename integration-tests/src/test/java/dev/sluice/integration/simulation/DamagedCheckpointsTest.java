@@ -188,7 +188,7 @@ final class DamagedCheckpointsTest {
             for (HostPort member : partition.configuration().members()) {
                 assertThat(Stream.of("first", "second", "third")
                                 .filter(key -> scenario.replica(member, partition.gpid())
-                                                .engine()
+                                                .rows()
                                                 .get(key.getBytes(UTF_8))
                                         != null))
                         .as("the rows of %s on %s", partition.gpid(), member)

@@ -5,7 +5,7 @@ import dev.sluice.replica.ReplicaWiring;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.RoleName;

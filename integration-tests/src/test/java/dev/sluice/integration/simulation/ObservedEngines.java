@@ -2,7 +2,7 @@ package dev.sluice.integration.simulation;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;

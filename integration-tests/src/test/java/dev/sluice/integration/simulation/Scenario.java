@@ -71,7 +71,7 @@ final class Scenario {
         assertThat(cluster.state().findApp(APP)).isPresent();
         for (Partition partition : cluster.state().partitionsOf(APP_ID)) {
             for (HostPort member : partition.configuration().members()) {
-                assertThat(replica(member, partition.gpid()).engine().get(key.getBytes(UTF_8)))
+                assertThat(replica(member, partition.gpid()).rows().get(key.getBytes(UTF_8)))
                         .as("row '%s' of %s on %s", key, partition.gpid(), member)
                         .isNotNull();
             }
@@ -92,7 +92,7 @@ final class Scenario {
     /** The members of the partition that have the row. */
     List<HostPort> holders(Gpid gpid, String key) {
         return cluster.state().requirePartition(gpid).configuration().members().stream()
-                .filter(member -> replica(member, gpid).engine().get(key.getBytes(UTF_8)) != null)
+                .filter(member -> replica(member, gpid).rows().get(key.getBytes(UTF_8)) != null)
                 .toList();
     }
 

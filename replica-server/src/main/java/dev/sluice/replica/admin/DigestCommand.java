@@ -7,9 +7,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineDigest;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
@@ -39,10 +40,11 @@ record DigestCommand(Replicas replicas, Clock clock) {
     }
 
     private ObjectNode digest(Replica replica) {
-        Engine engine = replica.engine();
-        long before = engine.appliedDecree();
+        EngineStatus engine = replica.engine();
+        EngineReader rows = replica.rows();
+long before = engine.appliedDecree();
         EngineDigest digest;
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = rows.snapshot()) {
             digest = EngineDigest.of(snapshot, StoredValue.expiryNow(clock.wallMs()));
         }
         ObjectNode answer = JSON.createObjectNode()
@@ -54,7 +56,7 @@ record DigestCommand(Replicas replicas, Clock clock) {
                 .put("digest", digest.sha256());
         WriteHistory history = engine.history();
         if (history.isRecording()) {
-            EngineDigest writes = engine.historyDigest();
+            EngineDigest writes = rows.historyDigest();
             answer.put("history_since_ms", history.sinceMs())
                     .put("history_keys", writes.rows())
                     .put("history_digest", writes.sha256());

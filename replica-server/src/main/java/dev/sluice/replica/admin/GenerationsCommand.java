@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.GenerationInfo;
+import dev.sluice.replica.engine.EngineStatus;
+import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
 import dev.sluice.replica.engine.RollbackCheck;
 import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.lifecycle.Replicas;
@@ -34,7 +34,7 @@ record GenerationsCommand(Replicas replicas) {
                 one.put("gpid", replica.gpid().toString());
                 one.put("role", replica.view().role().name());
                 ArrayNode kept = one.putArray("generations");
-                Engine engine = replica.engine();
+                EngineStatus engine = replica.engine();
                 List<GenerationInfo> generations = engine.generations();
                 ServingOrder order = engine.servingOrder();
                 for (GenerationInfo each : generations) {

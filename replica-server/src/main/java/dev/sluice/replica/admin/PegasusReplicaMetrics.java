@@ -233,8 +233,8 @@ public final class PegasusReplicaMetrics implements MetricEntitySource {
         EngineSize size;
         long rows;
         try {
-            size = replica.engine().size();
-            rows = replica.engine().estimatedRows();
+            size = replica.rows().size();
+            rows = replica.rows().estimatedRows();
         } catch (EngineException e) {
             LOG.debug("{}: engine statistics are currently unavailable", replica.gpid(), e);
             return;

@@ -7,7 +7,7 @@ import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.AppDescription;
@@ -141,7 +141,7 @@ public final class ReplicaCommands {
     }
 
     private static String progress(Replica replica) {
-        Engine engine = replica.engine();
+        EngineStatus engine = replica.engine();
         Map<String, Object> decrees = new LinkedHashMap<>();
         decrees.put("max_prepared_decree", replica.preparedDecree());
         decrees.put("last_committed_decree", replica.committedDecree());

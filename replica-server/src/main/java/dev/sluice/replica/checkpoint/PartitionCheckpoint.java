@@ -2,8 +2,8 @@ package dev.sluice.replica.checkpoint;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.CheckpointPhase;
@@ -95,7 +95,7 @@ public final class PartitionCheckpoint {
      * @param preparedDecree this replica's last prepared decree
      * @param engine null while unavailable; an unfinished attempt restarts if the engine is replaced
      */
-    public void onTick(@Nullable Engine engine, long appliedDecree, long preparedDecree) {
+    public void onTick(@Nullable EngineReader engine, long appliedDecree, long preparedDecree) {
         // A new primary may drop what was prepared and never acknowledged.
         decree = Math.min(decree, preparedDecree);
         if (lastRows != null && lastRows.engine() != engine) {
@@ -130,7 +130,7 @@ public final class PartitionCheckpoint {
         return !order.isPaused() && (order.isMarked() || !order.isSetMarked());
     }
 
-    private void begin(CheckpointOrder wanted, Engine engine) {
+    private void begin(CheckpointOrder wanted, EngineReader engine) {
         RowsVersion rows = new RowsVersion(engine, rowChanges.getAsLong());
         UploadAttempt next;
         try {
@@ -186,5 +186,5 @@ public final class PartitionCheckpoint {
     }
 
     /** Equal versions have equal rows. */
-    private record RowsVersion(Engine engine, long changes) {}
+    private record RowsVersion(EngineReader engine, long changes) {}
 }

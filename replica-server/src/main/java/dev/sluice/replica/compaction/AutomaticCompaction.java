@@ -2,7 +2,7 @@ package dev.sluice.replica.compaction;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineException;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -51,7 +51,7 @@ public final class AutomaticCompaction {
     }
 
     /** To be called only while the replica may be compacted. */
-    public void onTick(Engine engine) {
+    public void onTick(EngineCompaction engine) {
         if (examining || running) {
             return;
         }
@@ -66,7 +66,7 @@ public final class AutomaticCompaction {
     }
 
     /** On the maintenance pool. */
-    private void examine(Engine engine) {
+    private void examine(EngineCompaction engine) {
         String found = null;
         long pauseMs = FAILURE_RETRY_MS;
         try {
@@ -80,12 +80,12 @@ public final class AutomaticCompaction {
     }
 
     /** On a compaction thread. */
-    private void compact(Engine engine, String reason) {
+    private void compact(EngineCompaction engine, String reason) {
         long beganMs = loop.nowMs();
         long pauseMs = FAILURE_RETRY_MS;
         try {
             space.require(engine.compactionBytes(true));
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             long tookMs = loop.nowMs() - beganMs;
             LOG.info("{}: compacted in {} ms, because {}", gpid, tookMs, reason);
             pauseMs = Math.max(INTERVAL_MS, PAUSE_FACTOR * tookMs);

@@ -1,7 +1,7 @@
 package dev.sluice.replica.compaction;
 
-import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -46,7 +46,7 @@ record CompactionEnvs(
 
     record Order(int targetLevel, boolean rewritesLast) {
         private static Order of(Map<String, String> envs, String level, String last) {
-            long wanted = number(envs, level, 1, Engine.ANY_LEVEL);
+            long wanted = number(envs, level, 1, EngineCompaction.ANY_LEVEL);
             return new Order((int) Math.min(Integer.MAX_VALUE, wanted), "force".equals(envs.get(last)));
         }
     }

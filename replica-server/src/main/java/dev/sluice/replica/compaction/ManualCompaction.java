@@ -2,8 +2,8 @@ package dev.sluice.replica.compaction;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
 import java.io.IOException;
 import java.time.ZoneId;
@@ -82,7 +82,7 @@ public final class ManualCompaction {
      * @param envsNow the app's current envs
      * @param mayBegin false keeps a due compaction queued, for example on a learner or a nearly full disk
      */
-    public void onTick(Engine engine, Map<String, String> envsNow, boolean mayBegin) {
+    public void onTick(EngineCompaction engine, Map<String, String> envsNow, boolean mayBegin) {
         if (running || loop.nowMs() < nextAtMs) {
             return;
         }
@@ -125,7 +125,7 @@ public final class ManualCompaction {
         return loop.nowMs() >= notBeforeMs && (restedSeconds < 0 || restedSeconds >= settings.minIntervalSeconds());
     }
 
-    private boolean begin(Engine engine, CompactionOrder order, long trigger) {
+    private boolean begin(EngineCompaction engine, CompactionOrder order, long trigger) {
         return turns.tryStart(order.concurrentMax(), () -> {
             CompactionMark mark = null;
             try {
@@ -138,7 +138,7 @@ public final class ManualCompaction {
     }
 
     /** Runs on a compaction thread. Returns null on failure. */
-    private @Nullable CompactionMark compact(Engine engine, CompactionOrder order, long trigger) {
+    private @Nullable CompactionMark compact(EngineCompaction engine, CompactionOrder order, long trigger) {
         try {
             space.require(engine.compactionBytes(order.rewritesLast()));
             LOG.info("{}: manual compaction started: {}", gpid, order);

@@ -3,7 +3,7 @@ package dev.sluice.replica.driver;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.mutation.Change.Mark;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.Role;
@@ -79,7 +79,7 @@ final class ClientWrites {
     }
 
     /** Evaluates a batch, unless the requesting role has ended and so has already rejected the writes. */
-    void evaluate(Role requester, List<Write> round, Engine engine) {
+    void evaluate(Role requester, List<Write> round, ReadableRows engine) {
         if (replica.isClosed() || replica.role() != requester) {
             return;
         }

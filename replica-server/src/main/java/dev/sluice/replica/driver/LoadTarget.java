@@ -5,6 +5,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.GroupLoadReply;
@@ -15,11 +16,9 @@ import dev.sluice.wire.internal.LoadProgressReply;
 import dev.sluice.wire.internal.LoadProgressRequest;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The interface of a replica to the bulk load code. Calls and callbacks run on {@link #loop}. */
@@ -51,8 +50,8 @@ public interface LoadTarget extends ReplicaLoadView {
         return view().role() == RoleName.LEARNER;
     }
 
-    /** Returns the reason, if any, why these files cannot be published in mode {@code behind}. Blocks; thread-safe. */
-    Optional<String> findBehindConflict(List<Path> stagedFiles);
+    /** The current engine. Ask again for each call, because it may be replaced. Thread-safe. */
+    EngineStaging engine();
 
     /** Whether the engine has the rows of that generation. */
     boolean keepsGeneration(long id);
@@ -69,14 +68,8 @@ public interface LoadTarget extends ReplicaLoadView {
     /** Whether this replica has applied the pin of the write history for the load. */
     boolean hasAppliedPin(long loadId);
 
-    /** See {@link dev.sluice.replica.engine.Engine#stagePublish}. Blocks; thread-safe. */
-    boolean stagePublish(Publish publish, List<Path> stagedFiles, LongConsumer reserve);
-
-    /** See {@link dev.sluice.replica.engine.Engine#discardPrepared}. Blocks; thread-safe. */
-    void discardPrepared();
-
     /**
-     * Does the slow part of a publish in advance on a pool, see {@link dev.sluice.replica.engine.Engine#preparePublish}.
+     * Does the slow part of a publish in advance on a pool, see {@link EngineStaging#preparePublish}.
      * {@code done} gets null or the failure. This is only an optimization.
      */
     void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done);

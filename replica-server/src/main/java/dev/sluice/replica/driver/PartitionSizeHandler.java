@@ -28,7 +28,7 @@ public final class PartitionSizeHandler {
                         return;
                     }
                     RowsEstimate size = RowsEstimate.of(
-                            replica.engine(), request.getCountedRowsMax(), StoredValue.expiryNow(clock.wallMs()));
+                            replica.rows(), request.getCountedRowsMax(), StoredValue.expiryNow(clock.wallMs()));
                     responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_OK), size.rows(), size.bytes()));
                 })));
     }

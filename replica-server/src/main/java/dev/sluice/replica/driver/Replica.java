@@ -12,6 +12,7 @@ import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.disk.DiskHeadroom;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.epoch.StoredEpochs;
 import dev.sluice.replica.learn.CheckpointInstaller;
 import dev.sluice.replica.learn.LearnRequester;
@@ -58,7 +59,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An open replica: wires its components together and dispatches external events to them. Its state is confined to one event loop, but any
- * thread may read rows through {@link #engine}.
+ * thread may read its {@link #rows}.
  */
 public final class Replica implements Applier.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -241,9 +242,14 @@ public final class Replica implements Applier.Listener {
         return roleDriver.view();
     }
 
-    /** The storage engine; thread-safe. An engine replaced by a checkpoint throws, and readers then reply as for a wrong role. */
-    public Engine engine() {
+    /** The current rows; thread-safe. An engine replaced by a checkpoint throws, and readers then reply as for a wrong role. */
+    public EngineReader rows() {
         return slot.watched();
+    }
+
+    /** The storage engine; thread-safe. Read through {@link #rows}, which also reports corruption. */
+    public Engine engine() {
+        return slot.engine();
     }
 
     /** The epoch snapshots; thread-safe. */

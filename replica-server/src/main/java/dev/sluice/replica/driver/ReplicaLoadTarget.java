@@ -7,8 +7,8 @@ import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.rpc.Replies;
@@ -21,11 +21,9 @@ import dev.sluice.wire.internal.LoadProgressRequest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts a replica to the interface that the bulk load code uses. */
@@ -63,9 +61,9 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
     }
 
     @Override
-    public Optional<String> findBehindConflict(List<Path> stagedFiles) {
-        return replica.engine().findBehindConflict(stagedFiles);
-    }
+    public EngineStaging engine() {
+ return replica.engine();
+}
 
     @Override
     public boolean keepsGeneration(long id) {
@@ -108,18 +106,8 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
     }
 
     @Override
-    public boolean stagePublish(Publish publish, List<Path> stagedFiles, LongConsumer reserve) {
-        return replica.engine().stagePublish(publish, stagedFiles, reserve);
-    }
-
-    @Override
-    public void discardPrepared() {
-        replica.engine().discardPrepared();
-    }
-
-    @Override
     public void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done) {
-        Engine engine = replica.engine();
+        EngineStaging engine = engine();
         Publish expected = withTime(publish);
         services.publishes().apply(loadDirectory).execute(() -> {
             RuntimeException failure =

@@ -65,7 +65,7 @@ final class FileVerifier {
         return files;
     }
 
-    /** See {@link Engine#verify}. */
+    /** See {@link EngineMaintenance#verify}. */
     void verify(Path file) {
         if (file.toString().endsWith(TABLE_SUFFIX)) {
             verifyTable(file);

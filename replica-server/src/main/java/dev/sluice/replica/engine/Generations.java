@@ -78,7 +78,7 @@ final class Generations {
         order = next;
     }
 
-    /** See {@link Engine#isEmptyGeneration}. */
+    /** See {@link EngineStatus#isEmptyGeneration}. */
     boolean isEmpty(long id) throws RocksDBException {
         Generation kept = published.get(id);
         try (Pin<Family> pin = kept == null || kept == current ? null : kept.tryPin()) {

@@ -78,7 +78,7 @@ final class Ingestion {
         links.clear();
     }
 
-    /** See {@link Engine#stagePublish}. */
+    /** See {@link EngineStaging#stagePublish}. */
     boolean stage(Publish publish, List<Path> staged, LongConsumer reserve) throws RocksDBException {
         dropStale(publish);
         Generation next = publish.mode() == LoadMode.REPLACE ? fillHiddenGeneration(publish, staged) : null;
@@ -138,7 +138,7 @@ final class Ingestion {
         }
     }
 
-    /** See {@link Engine#discardPrepared}. */
+    /** See {@link EngineStaging#discardPrepared}. */
     void discard() throws RocksDBException, IOException {
         // Files first, because dropping a generation needs a little space.
         prepared = null;

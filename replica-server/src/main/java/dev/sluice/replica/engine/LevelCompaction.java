@@ -68,7 +68,7 @@ final class LevelCompaction {
     }
 
     /**
-     * See {@link Engine#compact}.
+     * See {@link EngineCompaction#compact}.
      *
      * @param isCurrent whether the generation is still current; evaluated under the publish lock
      */
@@ -83,7 +83,7 @@ final class LevelCompaction {
                 .setCanceled(false)
                 .setBottommostLevelCompaction(
                         isForced ? BottommostLevelCompaction.kForceOptimized : BottommostLevelCompaction.kSkip)) {
-            if (targetLevel != Engine.ANY_LEVEL) {
+            if (targetLevel != EngineCompaction.ANY_LEVEL) {
                 options.setChangeLevel(true).setTargetLevel(Math.min(targetLevel, database.lastLevel()));
             }
             begin(target.generation(), isCurrent, options);
@@ -139,7 +139,7 @@ final class LevelCompaction {
 
     /** True if only the final move to the target level failed, which happens when levels in between hold rows. */
     private static boolean isOnlyMissingTheLevel(RocksDBException e, int targetLevel) {
-        return targetLevel != Engine.ANY_LEVEL
+        return targetLevel != EngineCompaction.ANY_LEVEL
                 && e.getStatus() != null
                 && e.getStatus().getCode() == Status.Code.NotSupported;
     }

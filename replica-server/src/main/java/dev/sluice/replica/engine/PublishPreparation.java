@@ -27,12 +27,12 @@ record PublishPreparation(
         boolean run() throws RocksDBException;
     }
 
-    /** See {@link Engine#stagePublish}. */
+    /** See {@link EngineStaging#stagePublish}. */
     boolean stage(Publish publish, List<Path> staged, LongConsumer reserve) {
         return whileOpen(publish, ingestion -> ifUnpublished(publish, () -> ingestion.stage(publish, staged, reserve)));
     }
 
-    /** See {@link Engine#preparePublish}. */
+    /** See {@link EngineStaging#preparePublish}. */
     void prepare(Publish publish, List<Path> staged) {
         whileOpen(publish, ingestion -> {
             boolean fillsLevel0 = ifUnpublished(publish, () -> ingestion.prepare(publish, staged));
@@ -44,7 +44,7 @@ record PublishPreparation(
         });
     }
 
-    /** See {@link Engine#discardPrepared}. */
+    /** See {@link EngineStaging#discardPrepared}. */
     void discard() {
         try (Pin<OpenEngine> open = parts.tryPin()) {
             if (open == null) {

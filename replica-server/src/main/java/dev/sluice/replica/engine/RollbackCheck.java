@@ -20,7 +20,7 @@ public record RollbackCheck(
     private static final long NOTHING_TO_KEEP = Long.MAX_VALUE;
 
     /** Checks a rollback of the engine's current generation to the target. */
-    public static RollbackCheck of(Engine engine, long target) {
+    public static RollbackCheck of(EngineStatus engine, long target) {
         ServingPeriods periods = ServingPeriods.of(engine);
         long current = periods.current();
         long writes = 0;

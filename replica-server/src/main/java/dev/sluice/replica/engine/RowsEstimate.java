@@ -16,7 +16,7 @@ public record RowsEstimate(long rows, long bytes) {
     private static final int COMPRESSED_BYTES_MAX = 256 << 10;
 
     /** Scans up to about {@code rowsMax} rows. Those that have expired at {@code expiryNow} (seconds since 2016) do not count. */
-    public static RowsEstimate of(Engine engine, int rowsMax, int expiryNow) {
+    public static RowsEstimate of(EngineReader engine, int rowsMax, int expiryNow) {
         int limit = Math.max(SCANNED_ROWS_MIN, Math.min(rowsMax, SCANNED_ROWS_MAX));
         Deflater deflater = new Deflater(Deflater.BEST_SPEED);
         try (EngineSnapshot snapshot = engine.snapshot();

@@ -1,6 +1,6 @@
 package dev.sluice.replica.engine;
 
-import dev.sluice.replica.engine.Engine.GenerationInfo;
+import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -89,7 +89,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
     }
 
     /** The engine's periods, with the writes up to now. If the engine tracks none yet, they are inferred from its other state. */
-    public static ServingPeriods of(Engine engine) {
+    public static ServingPeriods of(EngineStatus engine) {
         ServingPeriods stored = engine.servingPeriods();
         GenerationInfo current = engine.generations().stream()
                 .filter(GenerationInfo::isCurrent)
@@ -122,7 +122,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
     }
 
     /** The periods that the engine must store with a mark; called before the mark is applied. */
-    public static ServingPeriods after(HistoryMark mark, Engine engine) {
+    public static ServingPeriods after(HistoryMark mark, EngineStatus engine) {
         ServingPeriods stored = engine.servingPeriods();
         if (!stored.isTracked() && !mark.tracksPeriods()) {
             return NONE;
@@ -147,7 +147,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
      * @param to the current generation after the publish
      * @param mergedRows the rows that the load adds to the current generation
      */
-    public static ServingPeriods after(Publish publish, Engine engine, WriteHistory next, long to, long mergedRows) {
+    public static ServingPeriods after(Publish publish, EngineStatus engine, WriteHistory next, long to, long mergedRows) {
         if (!engine.servingPeriods().isTracked() && !publish.tracksPeriods()) {
             return NONE;
         }

@@ -28,7 +28,7 @@ final class SpaceAmplificationSurvey {
         this.database = database;
     }
 
-    /** See {@link Engine#findWaste}. */
+    /** See {@link EngineCompaction#findWaste}. */
     synchronized Optional<String> findWaste(Family family) throws RocksDBException {
         long oldestSnapshot = database.oldestSnapshotSequence();
         List<LiveFileMetaData> files = family.files();

@@ -9,6 +9,7 @@ import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.engine.StoredFile;
@@ -77,7 +78,7 @@ final class EpochCopy {
 
     private final Deque<StoredFile> unverified = new ArrayDeque<>();
     private Phase phase = Phase.OPENING;
-    private volatile @Nullable Engine stored;
+    private volatile @Nullable EngineMaintenance stored;
     /** The first key that the copy lacks; null before its engine is created. */
     private byte @Nullable [] nextKey;
 
@@ -331,8 +332,8 @@ final class EpochCopy {
         }
     }
 
-    private Engine watch(Engine engine) {
-        Engine[] watched = new Engine[1];
+    private EngineMaintenance watch(Engine engine) {
+        EngineMaintenance[] watched = new EngineMaintenance[1];
         watched[0] = new CorruptionReportingEngine(
                 engine,
                 failure -> loop.execute(() -> {
@@ -345,7 +346,7 @@ final class EpochCopy {
     }
 
     private void verifyNextFile() {
-        Engine engine = Objects.requireNonNull(stored);
+        EngineMaintenance engine = Objects.requireNonNull(stored);
         StoredFile file = unverified.pollFirst();
         if (file == null && !needsVerification) {
             return;

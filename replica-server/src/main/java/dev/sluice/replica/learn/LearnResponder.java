@@ -6,7 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.FileDescriptorBudget;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
@@ -202,14 +202,15 @@ public final class LearnResponder {
                     "the only replica is corrupt and cannot be copied to a learner: " + damage));
             return;
         }
-        Engine source = slot.watched();
-        long known = Math.min(ask.lastCommitted(), recentMutations.committed());
-        if (source.appliedDecree() < known) {
+        EngineMaintenance source = slot.watched();
+        long applied = slot.engine().appliedDecree();
+long known = Math.min(ask.lastCommitted(), recentMutations.committed());
+if (applied < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
             // applied.
             responder.reply(GroupMessages.refusal(
                     ErrorCode.ERR_CHECKPOINT_FAILED,
-                    "the primary has applied only up to decree " + source.appliedDecree() + ", but the learner has "
+                    "the primary has applied only up to decree " + applied + ", but the learner has "
                             + known + "; retry later"));
             return;
         }

@@ -6,7 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.wire.internal.LearnFile;
 import dev.sluice.wire.internal.LearnFileReply;
 import dev.sluice.wire.internal.LearnFileRequest;
@@ -56,7 +56,7 @@ public final class LearnerCheckpointStore {
     }
 
     /** Creates a checkpoint for a learner in a new directory below {@code parent}, and deletes the learner's previous one. Blocks. */
-    public Contents create(Gpid gpid, HostPort learner, Engine engine, Path parent) throws IOException {
+    public Contents create(Gpid gpid, HostPort learner, EngineMaintenance engine, Path parent) throws IOException {
         releaseForLearner(gpid, learner);
         long id;
         synchronized (this) {

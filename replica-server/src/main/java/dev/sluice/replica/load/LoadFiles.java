@@ -120,7 +120,7 @@ final class LoadFiles {
         try {
             node.faults().reached(BEFORE_DELETE);
             disk.deleteUpTo(upToLoadId);
-            target.discardPrepared();
+            target.engine().discardPrepared();
             disk.cache().measure();
             node.faults().reached(DELETED);
         } catch (IOException | EngineException e) {

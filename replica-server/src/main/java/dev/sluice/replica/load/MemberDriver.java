@@ -293,7 +293,7 @@ final class MemberDriver implements ReplicaLoads {
                 order,
                 files.disk(),
                 listener(attempt, verifies),
-                target::findBehindConflict,
+                staged -> target.engine().findBehindConflict(staged),
                 relay);
         work = begun;
         return begun;

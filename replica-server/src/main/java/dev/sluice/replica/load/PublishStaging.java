@@ -6,6 +6,7 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.replica.driver.LoadTarget;
+import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.mutation.Change.Publish;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link LoadTarget#stagePublish} on the load threads, from the moment that the files are verified until the partition's turn. The
+ * Runs {@link EngineStaging#stagePublish} on the load threads, from the moment that the files are verified until the partition's turn. The
  * replica reports itself as staged only after the first pass, so the publish finds little left to do. The publish never depends on this
  * work, so only a lack of disk space holds the load back. Confined to the replica's event loop.
  */
@@ -212,7 +213,7 @@ final class PublishStaging {
                 return;
             }
             try {
-                boolean hasMore = target.stagePublish(publish, files, PublishStaging.this::reserveSpace);
+                boolean hasMore = target.engine().stagePublish(publish, files, PublishStaging.this::reserveSpace);
                 target.loop().execute(() -> owner.onStep(hasMore, null));
             } catch (RuntimeException | Error e) {
                 target.loop().execute(() -> owner.onStep(false, e));

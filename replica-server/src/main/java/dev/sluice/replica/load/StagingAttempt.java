@@ -76,7 +76,7 @@ final class StagingAttempt {
         void onStopped();
     }
 
-    /** Calls {@link dev.sluice.replica.engine.Engine#findBehindConflict}. */
+    /** Calls {@link dev.sluice.replica.engine.EngineStaging#findBehindConflict}. */
     interface BehindCheck {
         Optional<String> findBehindConflict(List<Path> stagedFiles);
     }

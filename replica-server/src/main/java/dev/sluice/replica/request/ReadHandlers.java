@@ -169,7 +169,7 @@ final class ReadHandlers {
                 DataRpcs.GET_SCANNER,
                 ReadRouting.SCAN,
                 (replica, rows, rules, request, memory) -> withServerAddress(
-                        scans.open(replica.gpid(), replica.requests(), replica.engine(), rows, rules, request, memory)),
+                        scans.open(replica.gpid(), replica.requests(), replica.rows(), rows, rules, request, memory)),
                 reply -> bytesOf(reply.getKvs()),
                 false);
         on(
@@ -178,7 +178,7 @@ final class ReadHandlers {
                 DataRpcs.SCAN,
                 (request, rules, partition) -> true,
                 (replica, rows, rules, request, memory) -> withServerAddress(
-                        scans.continueScan(replica.gpid(), replica.engine(), rules, request.getContextId(), memory)),
+                        scans.continueScan(replica.gpid(), replica.rows(), rules, request.getContextId(), memory)),
                 reply -> bytesOf(reply.getKvs()),
                 false);
         handlers.onOneWay(
@@ -262,7 +262,7 @@ final class ReadHandlers {
         AppRules rules = read.gate().rules();
         // A continued scan already has its snapshot.
         ReadableRows rows = read.rpc().equals(DataRpcs.SCAN)
-                ? replica.engine()
+                ? replica.rows()
                 : rowsOf(replica, rules, read.header().epoch());
         if (rows == null) {
             // Another member may have the epoch, or this one may get it soon.
@@ -335,7 +335,7 @@ final class ReadHandlers {
         if (epoch != 0) {
             return replica.epochs().find(epoch);
         }
-        return rules.readsCommittedEpoch() ? replica.epochs().findCommitted() : replica.engine();
+        return rules.readsCommittedEpoch() ? replica.epochs().findCommitted() : replica.rows();
     }
 
     private LiveRows live(Replica replica, AppRules rules) {

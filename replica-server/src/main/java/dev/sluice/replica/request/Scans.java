@@ -5,7 +5,6 @@ import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.time.Clock;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.traffic.RequestCounts;
@@ -77,7 +76,7 @@ final class Scans implements AutoCloseable {
     ScanResponse open(
             Gpid gpid,
             RequestCounts counts,
-            Engine engine,
+            ReadableRows engine,
             ReadableRows rows,
             AppRules rules,
             GetScannerRequest request,
@@ -111,7 +110,7 @@ final class Scans implements AutoCloseable {
         }
     }
 
-    ScanResponse continueScan(Gpid gpid, Engine engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
+    ScanResponse continueScan(Gpid gpid, ReadableRows engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
         Context context = take(contextId);
         ScanResponse response = response(gpid);
         if (context == null) {
@@ -253,7 +252,7 @@ final class Scans implements AutoCloseable {
     private static final class Context {
         private final Gpid gpid;
         private final RequestCounts counts;
-        private final Engine engine;
+        private final ReadableRows engine;
         private final AppRules rules;
         private final GetScannerRequest request;
         private final boolean hidesForeign;
@@ -271,7 +270,7 @@ final class Scans implements AutoCloseable {
         private Context(
                 Gpid gpid,
                 RequestCounts counts,
-                Engine engine,
+                ReadableRows engine,
                 ReadableRows rows,
                 AppRules rules,
                 GetScannerRequest request,

@@ -2,8 +2,8 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineWriter;
 import dev.sluice.replica.mutation.Change.EpochMark;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -34,7 +34,7 @@ public final class Applier {
     private final Executor publishes;
     private final Listener listener;
     private final Deque<Item> queue = new ArrayDeque<>();
-    private Engine engine;
+    private EngineWriter engine;
     private boolean publishing;
     private boolean stopped;
     /** Paused after a disk error, until resumed. */
@@ -50,7 +50,7 @@ public final class Applier {
     /** Size of the queued mutations; written only on the loop. */
     private volatile long queuedBytes;
 
-    public Applier(EventLoop loop, Executor publishes, Engine engine, Listener listener) {
+    public Applier(EventLoop loop, Executor publishes, EngineWriter engine, Listener listener) {
         this.loop = loop;
         this.publishes = publishes;
         this.engine = engine;
@@ -145,7 +145,7 @@ public final class Applier {
     }
 
     /** Resumes on a reopened engine, first applying the mutations that it lacks. */
-    void resumeWith(Engine another, List<Mutation> lacking) {
+    void resumeWith(EngineWriter another, List<Mutation> lacking) {
         engine = another;
         for (int i = lacking.size() - 1; i >= 0; i--) {
             Item item = new Item(lacking.get(i), () -> {});
@@ -172,7 +172,7 @@ public final class Applier {
     }
 
     /** Restarts on another engine with an empty queue. */
-    public void restartWith(Engine another) {
+    public void restartWith(EngineWriter another) {
         engine = another;
         queue.clear();
         queuedBytes = 0;
@@ -205,7 +205,7 @@ public final class Applier {
     }
 
     /** Applies any mutation other than a publish. */
-    static void applyTo(Engine engine, Mutation mutation) {
+    static void applyTo(EngineWriter engine, Mutation mutation) {
         if (mutation.change() instanceof EpochMark mark) {
             engine.mark(mutation.decree(), mark.epoch());
         } else if (mutation.change() instanceof HistoryMark mark) {
@@ -264,7 +264,7 @@ public final class Applier {
             return;
         }
         List<Path> staged = readiness == Readiness.APPLIED ? List.of() : listener.stagedFiles(publish);
-        Engine target = engine;
+        EngineWriter target = engine;
         long epochBefore = target.epoch();
         publishing = true;
         publishes.execute(() -> {

@@ -1,32 +1,25 @@
 package dev.sluice.replica.storage;
 
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
-import dev.sluice.replica.engine.ServingOrder;
-import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.StoredFile;
-import dev.sluice.replica.engine.WriteHistory;
-import dev.sluice.replica.mutation.Change.HistoryMark;
-import dev.sluice.replica.mutation.Change.Publish;
-import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An engine decorator that reports the corruption and disk errors found by reads. */
-public final class CorruptionReportingEngine implements Engine {
-    private final Engine engine;
+/** Reports the corruption and disk errors that reads and background work find in an engine. */
+public final class CorruptionReportingEngine implements EngineMaintenance {
+    private final EngineMaintenance engine;
     private final Consumer<EngineException> onDamage;
 
     /** Wraps an engine. {@code onDamage} is called on the reading thread, which also gets the exception. */
-    public CorruptionReportingEngine(Engine engine, Consumer<EngineException> onDamage) {
+    public CorruptionReportingEngine(EngineMaintenance engine, Consumer<EngineException> onDamage) {
         this.engine = engine;
         this.onDamage = onDamage;
     }
@@ -98,61 +91,6 @@ public final class CorruptionReportingEngine implements Engine {
     }
 
     @Override
-    public Optional<EngineException> findBackgroundDamage() {
-        return engine.findBackgroundDamage();
-    }
-
-    @Override
-    public long appliedDecree() {
-        return engine.appliedDecree();
-    }
-
-    @Override
-    public long durableDecree() {
-        return engine.durableDecree();
-    }
-
-    @Override
-    public long publishedLoadId() {
-        return engine.publishedLoadId();
-    }
-
-    @Override
-    public long epoch() {
-        return engine.epoch();
-    }
-
-    @Override
-    public void expectSortedRows() {
-        engine.expectSortedRows();
-    }
-
-    @Override
-    public void mark(long decree, long epoch) {
-        engine.mark(decree, epoch);
-    }
-
-    @Override
-    public void apply(long decree, long timeMs, List<RowChange> rows) {
-        engine.apply(decree, timeMs, rows);
-    }
-
-    @Override
-    public void markHistory(long decree, long timeMs, HistoryMark mark) {
-        engine.markHistory(decree, timeMs, mark);
-    }
-
-    @Override
-    public WriteHistory history() {
-        return engine.history();
-    }
-
-    @Override
-    public ServingPeriods servingPeriods() {
-        return engine.servingPeriods();
-    }
-
-    @Override
     public EngineDigest historyDigest() {
         return watch(engine::historyDigest);
     }
@@ -165,51 +103,6 @@ public final class CorruptionReportingEngine implements Engine {
     @Override
     public long flush() {
         return watchWriting(engine::flush);
-    }
-
-    @Override
-    public boolean stagePublish(Publish publish, List<Path> stagedFiles, LongConsumer reserve) {
-        return engine.stagePublish(publish, stagedFiles, reserve);
-    }
-
-    @Override
-    public void discardPrepared() {
-        engine.discardPrepared();
-    }
-
-    @Override
-    public void preparePublish(Publish publish, List<Path> stagedFiles) {
-        engine.preparePublish(publish, stagedFiles);
-    }
-
-    @Override
-    public void publish(long decree, long timeMs, Publish publish, List<Path> stagedFiles) {
-        engine.publish(decree, timeMs, publish, stagedFiles);
-    }
-
-    @Override
-    public Optional<String> findBehindConflict(List<Path> stagedFiles) {
-        return engine.findBehindConflict(stagedFiles);
-    }
-
-    @Override
-    public List<GenerationInfo> generations() {
-        return engine.generations();
-    }
-
-    @Override
-    public ServingOrder servingOrder() {
-        return engine.servingOrder();
-    }
-
-    @Override
-    public boolean isEmptyGeneration(long id) {
-        return engine.isEmptyGeneration(id);
-    }
-
-    @Override
-    public boolean dropGeneration(long id) {
-        return engine.dropGeneration(id);
     }
 
     @Override
@@ -238,16 +131,6 @@ public final class CorruptionReportingEngine implements Engine {
     @Override
     public CompactionMark lastCompaction() {
         return engine.lastCompaction();
-    }
-
-    @Override
-    public void close() {
-        engine.close();
-    }
-
-    @Override
-    public boolean awaitClosed(long timeoutMs) throws InterruptedException {
-        return engine.awaitClosed(timeoutMs);
     }
 
     private final class WatchedSnapshot implements EngineSnapshot {

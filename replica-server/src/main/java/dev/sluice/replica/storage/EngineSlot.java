@@ -3,13 +3,14 @@ package dev.sluice.replica.storage;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineMaintenance;
 import java.util.function.BiConsumer;
 
 /** Holds a replica's engine, which a checkpoint may replace, and its epoch snapshots. Modified only on the replica's event loop. */
 public final class EngineSlot {
     private final BiConsumer<Engine, EngineException> onDamage;
     private volatile Engine engine;
-    private volatile Engine watched;
+    private volatile EngineMaintenance watched;
     private final EpochSnapshots epochs;
     private boolean vacant;
 
@@ -26,8 +27,8 @@ public final class EngineSlot {
         return engine;
     }
 
-    /** The engine, wrapped so that corruption found by reads is reported. */
-    public Engine watched() {
+    /** The engine for reads and background work, wrapped so that the corruption they find is reported. */
+    public EngineMaintenance watched() {
         return watched;
     }
 

@@ -3,8 +3,8 @@ package dev.sluice.replica.upkeep;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.EventLoop;
-import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RoleName;
@@ -111,7 +111,7 @@ final class ExpiredRowCleaner {
             return;
         }
         working = true;
-        Engine engine = slot.watched();
+        EngineMaintenance engine = slot.watched();
         byte @Nullable [] from = position;
         long startedAtMs = loop.nowMs();
         maintenance.execute(() -> {
@@ -135,7 +135,7 @@ final class ExpiredRowCleaner {
                 : OptionalInt.of(StoredValue.expiryNow(agreedMs.getAsLong() - settings.keepSeconds() * 1000L));
     }
 
-    private Found find(Engine engine, byte[] from, int expiryNow) {
+    private Found find(EngineMaintenance engine, byte[] from, int expiryNow) {
         List<byte[]> expired = new ArrayList<>();
         int rows = 0;
         try (EngineSnapshot snapshot = engine.snapshot();
@@ -155,7 +155,7 @@ final class ExpiredRowCleaner {
         return new Found(expired, rows, null);
     }
 
-    private void onFound(Engine engine, Found found, long startedAtMs) {
+    private void onFound(EngineMaintenance engine, Found found, long startedAtMs) {
         working = false;
         boolean isRemoved = found.expired().isEmpty() || remove(engine, found.expired());
         if (!isRemoved) {
@@ -182,7 +182,7 @@ final class ExpiredRowCleaner {
     }
 
     /** False if the rows cannot be removed now, so that the step must be repeated. */
-    private boolean remove(Engine engine, List<byte[]> keys) {
+    private boolean remove(EngineMaintenance engine, List<byte[]> keys) {
         OptionalInt expiryNow = expiryNow();
         if (!mayWork() || slot.watched() != engine || expiryNow.isEmpty()) {
             return false;
@@ -202,7 +202,7 @@ final class ExpiredRowCleaner {
     }
 
     /** Flushes the removals, then saves the position. Removals are not logged, so nothing else flushes them in an app without writes. */
-    private void save(Engine engine, byte[] resumeAt) {
+    private void save(EngineMaintenance engine, byte[] resumeAt) {
         working = true;
         saveAtMs = loop.nowMs() + SAVE_MS;
         boolean flushes = needsFlush;
@@ -215,7 +215,7 @@ final class ExpiredRowCleaner {
         });
     }
 
-    private boolean flushAndSave(Engine engine, boolean flushes, byte[] resumeAt) {
+    private boolean flushAndSave(EngineMaintenance engine, boolean flushes, byte[] resumeAt) {
         try {
             if (flushes) {
                 engine.flush();

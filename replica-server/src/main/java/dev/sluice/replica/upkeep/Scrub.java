@@ -181,7 +181,7 @@ public final class Scrub {
 
     private void step() {
         if (pass == null) {
-            pass = new ScrubPass(files, slot.watched(), log, startsOver ? 0 : progress.verifiedFile());
+            pass = new ScrubPass(files, slot.watched(), log, slot.engine().appliedDecree(), startsOver ? 0 : progress.verifiedFile());
             startsOver = false;
             isDamageRecorded = false;
         }

@@ -1,7 +1,7 @@
 package dev.sluice.replica.upkeep;
 
 import dev.sluice.common.file.FileSystem;
-import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
@@ -27,7 +27,7 @@ final class ScrubPass {
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final FileSystem files;
-    private final Engine engine;
+    private final EngineMaintenance engine;
     private final MutationLog log;
     private final long lastDecree;
     private final Deque<StoredFile> remaining = new ArrayDeque<>();
@@ -38,12 +38,12 @@ final class ScrubPass {
     private @Nullable ByteBuffer chunk;
 
     /** Creates a pass that resumes after the file with the number {@code verifiedFile}. */
-    ScrubPass(FileSystem files, Engine engine, MutationLog log, long verifiedFile) {
+    ScrubPass(FileSystem files, EngineMaintenance engine, MutationLog log, long lastDecree, long verifiedFile) {
         this.files = files;
         this.engine = engine;
         this.log = log;
         this.verifiedFile = verifiedFile;
-        this.lastDecree = engine.appliedDecree();
+        this.lastDecree = lastDecree;
     }
 
     long verifiedFile() {

@@ -2,8 +2,8 @@ package dev.sluice.replica.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.Arrays;
@@ -61,17 +61,17 @@ final class CompactionEnvsTest {
     @Test
     void envsDetermineTheCompactionParameters() {
         assertThat(envs("once.trigger_time=7").due(CompactionMark.NONE, 0, BERLIN))
-                .hasValue(new CompactionOrder(false, Engine.ANY_LEVEL, false, Integer.MAX_VALUE));
+                .hasValue(new CompactionOrder(false, EngineCompaction.ANY_LEVEL, false, Integer.MAX_VALUE));
         assertThat(envs("once.trigger_time=7 once.target_level=3 once.bottommost_level_compaction=force "
                                 + "max_concurrent_running_count=2")
                         .due(CompactionMark.NONE, 0, BERLIN))
                 .hasValue(new CompactionOrder(false, 3, true, 2));
         assertThat(envs("periodic.trigger_time=1:00 once.target_level=3 once.bottommost_level_compaction=force")
                         .due(CompactionMark.NONE, seconds("2026-11-28T01:01"), BERLIN))
-                .hasValue(new CompactionOrder(true, Engine.ANY_LEVEL, false, Integer.MAX_VALUE));
+                .hasValue(new CompactionOrder(true, EngineCompaction.ANY_LEVEL, false, Integer.MAX_VALUE));
         assertThat(envs("periodic.trigger_time=1:00 periodic.target_level=0 periodic.bottommost_level_compaction=often")
                         .due(CompactionMark.NONE, seconds("2026-11-28T01:01"), BERLIN))
-                .hasValue(new CompactionOrder(true, Engine.ANY_LEVEL, false, Integer.MAX_VALUE));
+                .hasValue(new CompactionOrder(true, EngineCompaction.ANY_LEVEL, false, Integer.MAX_VALUE));
         assertThat(envs("once.trigger_time=7 once.target_level=9999999999 max_concurrent_running_count=-1")
                         .due(CompactionMark.NONE, 0, BERLIN))
                 .hasValue(new CompactionOrder(false, Integer.MAX_VALUE, false, Integer.MAX_VALUE));

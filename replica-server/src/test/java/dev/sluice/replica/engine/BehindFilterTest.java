@@ -55,7 +55,7 @@ final class BehindFilterTest {
         try (Engine engine = open()) {
             for (int day = 1; day <= Effort.count(3, 10); day++) {
                 write(engine, KEYS / 8);
-                engine.compact(Engine.ANY_LEVEL, true);
+                engine.compact(EngineCompaction.ANY_LEVEL, true);
                 write(engine, KEYS / 16);
                 engine.flush();
                 write(engine, KEYS / 32);
@@ -119,7 +119,7 @@ final class BehindFilterTest {
             engine.publish(1, EngineContract.replacement(1), List.of(file));
             assertThat(holds(engine, file)).isTrue();
 
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
 
             assertThat(holds(engine, file)).isFalse();
             assertThat(EngineContract.rows(engine)).isEqualTo(Map.of("a", "1", "c", "1"));

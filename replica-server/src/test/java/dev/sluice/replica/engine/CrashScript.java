@@ -54,7 +54,7 @@ final class CrashScript {
     record Found(
             long decree,
             long publishedLoadId,
-            List<Engine.GenerationInfo> generations,
+            List<EngineStatus.GenerationInfo> generations,
             SortedMap<String, String> rows) {
         static Found in(Engine engine) {
             return new Found(

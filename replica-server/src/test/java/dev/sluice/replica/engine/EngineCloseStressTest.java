@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineSnapshot.Cursor;
 import dev.sluice.replica.engine.EngineSnapshot.ForwardCursor;
 import dev.sluice.replica.mutation.Change.HistoryMark;
@@ -99,7 +99,7 @@ class EngineCloseStressTest {
                 engine -> engine.get(KEY),
                 engine -> engine.getFromMemory(KEY),
                 engine -> engine.compactionBytes(true),
-                engine -> engine.compact(Engine.ANY_LEVEL, true),
+                engine -> engine.compact(EngineCompaction.ANY_LEVEL, true),
                 engine -> engine.recordCompaction(new CompactionMark(1, 1)),
                 engine -> engine.checkpoint(newPath()),
                 engine -> engine.storedFiles().forEach(file -> engine.verify(file.path())),

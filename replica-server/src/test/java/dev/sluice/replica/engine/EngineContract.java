@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
-import dev.sluice.replica.engine.Engine.GenerationInfo;
+import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -693,7 +693,7 @@ abstract class EngineContract {
             engine.publish(1, replacement(1), List.of(stage("1", Map.of("b", "replace", "y", "replace"))));
             engine.publish(2, behind(2), List.of(stage("2", Map.of("b", "first", "c", "first", "x", "first"))));
             engine.apply(3, List.of(remove("x"), remove("never-written")));
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             List<Path> files = List.of(
                     stage("3", Map.of("a", "last", "b", "last", "c", "last", "never-written", "last", "x", "last")));
             assertThat(engine.findBehindConflict(files)).isEmpty();
@@ -745,7 +745,7 @@ abstract class EngineContract {
                     } else if (random.nextInt(200) == 0) {
                         engine.flush();
                     } else if (random.nextInt(400) == 0) {
-                        engine.compact(Engine.ANY_LEVEL, true);
+                        engine.compact(EngineCompaction.ANY_LEVEL, true);
                     }
                 }
                 snapshots.put(engine.snapshot(), expected);
@@ -779,7 +779,7 @@ abstract class EngineContract {
             engine.apply(2, List.of(put("d", "written"), remove("f")));
             assertThat(engine.removeExpired(List.of(bytes("a")), StoredValue.expiryNow(timeMs)))
                     .isZero();
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             engine.checkpoint(copy);
         }
         try (Engine learner = factory().open(copy, true)) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -200,7 +200,7 @@ final class EnginePropertyTest {
                     flushed = log.size();
                 }
                 case COMPACT -> {
-                    engine.compact(action.rows() == 0 ? Engine.ANY_LEVEL : action.rows(), action.key() % 2 == 0);
+                    engine.compact(action.rows() == 0 ? EngineCompaction.ANY_LEVEL : action.rows(), action.key() % 2 == 0);
                     compaction = new CompactionMark(compaction.trigger() + 1, log.size());
                     engine.recordCompaction(compaction);
                     flushed = log.size();

@@ -65,7 +65,7 @@ final class EngineSpaceTest {
                 load(engine, rows(0, ROWS, StoredValue.NEVER));
                 epochs.add(engine.snapshot());
             }
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(tableBytes()).isGreaterThan(5 * LIVE_BYTES);
             assertThat(engine.findWaste())
                     .as("while a compaction would gain nothing")
@@ -121,7 +121,7 @@ final class EngineSpaceTest {
             try (EngineSnapshot epoch = engine.snapshot()) {
                 engine.removeExpired(List.of(bytes("z")), EXPIRY);
                 assertThat(engine.findWaste()).isPresent();
-                engine.compact(Engine.ANY_LEVEL, true);
+                engine.compact(EngineCompaction.ANY_LEVEL, true);
                 assertThat(epoch.get(bytes("z"))).isNotNull();
             }
             compactUntilAtMost(engine, 3 * LIVE_BYTES / 2);
@@ -153,7 +153,7 @@ final class EngineSpaceTest {
             engine.flush();
             assertThat(engine.findWaste()).contains("all 2 files are in level 0");
 
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(engine.findWaste()).isEmpty();
         }
     }
@@ -178,7 +178,7 @@ final class EngineSpaceTest {
             }
             await().until(() -> engine.findWaste().orElse("").contains("files hold only"));
 
-            engine.compact(Engine.ANY_LEVEL, false);
+            engine.compact(EngineCompaction.ANY_LEVEL, false);
 
             assertThat(engine.size().tables()).isLessThanOrEqualTo(2);
             assertThat(EngineContract.rows(engine)).hasSize(600);
@@ -223,7 +223,7 @@ final class EngineSpaceTest {
     private void compactUntilAtMost(Engine engine, long bytes) {
         await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             if (engine.findWaste().isPresent()) {
-                engine.compact(Engine.ANY_LEVEL, true);
+                engine.compact(EngineCompaction.ANY_LEVEL, true);
             }
             assertThat(tableBytes()).isLessThanOrEqualTo(bytes + 8_192);
         });

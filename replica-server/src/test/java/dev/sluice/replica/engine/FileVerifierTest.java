@@ -59,7 +59,7 @@ class FileVerifierTest {
         verifyAll();
         assertThat(factory.blockCacheBytesUsed()).isEqualTo(cached);
 
-        engine.compact(Engine.ANY_LEVEL, true);
+        engine.compact(EngineCompaction.ANY_LEVEL, true);
         await().until(() -> before.stream().anyMatch(file -> !Files.exists(file.path())));
         before.forEach(file -> engine.verify(file.path()));
     }

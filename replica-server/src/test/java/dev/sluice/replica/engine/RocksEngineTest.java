@@ -447,7 +447,7 @@ final class RocksEngineTest extends EngineContract {
             writeRows(engine, 5);
             long before = tableBytes();
 
-            engine.compact(Engine.ANY_LEVEL, false);
+            engine.compact(EngineCompaction.ANY_LEVEL, false);
 
             engine.flush();
             assertThat(newestOptions()).doesNotContain(NO_LIMIT_ON_LEVEL_0);
@@ -486,11 +486,11 @@ final class RocksEngineTest extends EngineContract {
     void onlyAForcedCompactionRewritesTheBottommostLevel() throws IOException {
         try (Engine engine = open()) {
             writeRows(engine, 2);
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             List<Path> before = tables();
-            engine.compact(Engine.ANY_LEVEL, false);
+            engine.compact(EngineCompaction.ANY_LEVEL, false);
             assertThat(tables()).isEqualTo(before);
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(tables()).isNotEqualTo(before);
         }
     }
@@ -501,7 +501,7 @@ final class RocksEngineTest extends EngineContract {
         try (Engine engine = openForBehind()) {
             engine.publish(1, behind(1), List.of(stage("1", Map.of("k", "behind"))));
             engine.apply(2, List.of(put("a", "2"), remove("b")));
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             engine.compact(6, true);
             List<Path> more = List.of(stage("2", Map.of("a", "behind", "b", "behind", "c", "behind")));
             assertThat(engine.findBehindConflict(more)).isEmpty();
@@ -546,7 +546,7 @@ final class RocksEngineTest extends EngineContract {
             engine.publish(3, replacement(3), List.of(stage("3", Map.of("a", "new"))));
 
             assertCanceled(compaction);
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(rows(engine)).containsOnlyKeys("a");
         }
     }
@@ -563,7 +563,7 @@ final class RocksEngineTest extends EngineContract {
                 Engine engine = publishing.open(directory("engine"))) {
             writeRows(engine, 2);
             afterFlush.set(() -> engine.publish(4, replacement(4), List.of(stage("4", Map.of("a", "new")))));
-            assertThatThrownBy(() -> engine.compact(Engine.ANY_LEVEL, true))
+            assertThatThrownBy(() -> engine.compact(EngineCompaction.ANY_LEVEL, true))
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining("generation 0 is no longer current");
         }
@@ -576,7 +576,7 @@ final class RocksEngineTest extends EngineContract {
             writeRows(engine, 2);
             engine.flush();
             assertThat(engine.compactionBytes(false)).isBetween(tableBytes() / 2, tableBytes());
-            engine.compact(Engine.ANY_LEVEL, true);
+            engine.compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(engine.compactionBytes(false)).as("all lies lowest").isZero();
             assertThat(engine.compactionBytes(true)).isPositive();
         }
@@ -599,7 +599,7 @@ final class RocksEngineTest extends EngineContract {
         engine.publish(1, publish(1), List.of(stage("1", many)));
         engine.publish(2, publish(2), List.of(stage("2", many)));
         List<Path> before = uncheckedTables();
-        CompletableFuture<Void> compaction = CompletableFuture.runAsync(() -> engine.compact(Engine.ANY_LEVEL, true));
+        CompletableFuture<Void> compaction = CompletableFuture.runAsync(() -> engine.compact(EngineCompaction.ANY_LEVEL, true));
         await().until(() -> !before.containsAll(uncheckedTables()));
         assertThat(compaction).isNotDone();
         return compaction;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@link Engine#stagePublish} on RocksDB, with files so small that an export takes many steps. */
+/** {@link EngineStaging#stagePublish} on RocksDB, with files so small that an export takes many steps. */
 final class StagedPublishTest {
     private static final int VALUE_BYTES = 3_000;
 

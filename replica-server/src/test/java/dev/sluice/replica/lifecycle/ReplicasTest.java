@@ -118,7 +118,7 @@ public final class ReplicasTest {
     void aPartitionReturnsToTheDiskItWasRemovedFromDuringAScan() throws IOException {
         OneNode node = new OneNode(OneNode.DISK1);
         node.sendDirective(GPID, 3, OTHER, List.of(), SELF);
-        EngineSnapshot scan = node.replica(GPID).engine().snapshot();
+        EngineSnapshot scan = node.replica(GPID).rows().snapshot();
         AtomicInteger ends = new AtomicInteger();
         node.onEndReaders = () -> {
             // The first time, the scan is in the middle of a batch and is not found.

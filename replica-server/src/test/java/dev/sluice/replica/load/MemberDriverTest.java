@@ -30,6 +30,7 @@ import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.driver.HistoryPin;
 import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaView;
+import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.replication.RoleName;
@@ -635,7 +636,17 @@ final class MemberDriverTest {
     }
 
     /** A fake replica whose role and log contents the test controls. */
-    private final class FakeTarget implements LoadTarget {
+    private final class FakeTarget implements LoadTarget, EngineStaging {
+        @Override
+        public EngineStaging engine() {
+            return this;
+        }
+
+        @Override
+        public void preparePublish(Publish publish, List<Path> stagedFiles) {
+            throw new AssertionError("this blocks, so the driver must go through the target");
+        }
+
         @Override
         public HistoryPin historyPin(long loadId) {
             return pin;

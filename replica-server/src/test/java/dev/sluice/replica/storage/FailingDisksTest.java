@@ -53,7 +53,7 @@ class FailingDisksTest {
         node.restart(false, false, DISK1, DISK2);
 
         node.sendDirective(P, 1, SELF, List.of());
-        assertThat(node.replica(P).engine().get(key("a"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("a"))).isEqualTo(VALUE);
         assertThat(node.replica(P).path()).isNotEqualTo(node.replica(Q).path());
     }
 
@@ -90,7 +90,7 @@ class FailingDisksTest {
         node.runHousekeeping();
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.PRIMARY);
         assertThat(node.replica(P).view().serving()).isTrue();
-        assertThat(node.replica(P).engine().get(key("before"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("before"))).isEqualTo(VALUE);
         assertThat(node.put(P, key("refused"), VALUE)).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
 
         node.faults.clearFaults();
@@ -98,11 +98,11 @@ class FailingDisksTest {
         node.runHousekeeping(); // the last error occurred before the disk was repaired, but is recorded afterwards
 
         assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
-        assertThat(node.replica(P).engine().get(key("late"))).isEqualTo(VALUE);
-        assertThat(node.replica(P).engine().get(key("after"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("late"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("after"))).isEqualTo(VALUE);
         node.restart(false, false, DISK1, DISK2);
         node.sendDirective(P, 1, SELF, List.of());
-        assertThat(node.replica(P).engine().get(key("late"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("late"))).isEqualTo(VALUE);
     }
 
     /** Replicas on other disks share the loop. */
@@ -143,7 +143,7 @@ class FailingDisksTest {
         node.time.advance(20_000);
         node.runHousekeeping();
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.PRIMARY);
-        assertThat(node.replica(P).engine().get(key("unflushed"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("unflushed"))).isEqualTo(VALUE);
         assertThat(node.put(P, key("refused"), VALUE)).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
 
         node.enginesBreak = false;
@@ -154,9 +154,9 @@ class FailingDisksTest {
         assertThat(node.replica(P).view().serving()).isTrue();
         assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
         for (String each : List.of("unflushed", "late", "after")) {
-            assertThat(node.replica(P).engine().get(key(each))).as(each).isEqualTo(VALUE);
+            assertThat(node.replica(P).rows().get(key(each))).as(each).isEqualTo(VALUE);
         }
-        assertThat(node.replica(P).engine().get(key("refused"))).isNull();
+        assertThat(node.replica(P).rows().get(key("refused"))).isNull();
     }
 
     /** More than the minimum is free, but less than the flush needs. Reopening would only interrupt reads. */
@@ -185,7 +185,7 @@ class FailingDisksTest {
         node.files.delete(filler);
         runFor(10);
         assertThat(node.put(P, key("after"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
-        assertThat(node.replica(P).engine().get(key("k29"))).isEqualTo(value);
+        assertThat(node.replica(P).rows().get(key("k29"))).isEqualTo(value);
         assertThat(node.replica(P).engine() == failed).isEqualTo(recoversByItself);
     }
 
@@ -209,7 +209,7 @@ class FailingDisksTest {
         node.busy = null;
         node.time.advance(300);
 
-        assertThat(node.replica(P).engine().get(key("1"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("1"))).isEqualTo(VALUE);
         assertThat(node.put(P, key("2"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
     }
 
@@ -244,7 +244,7 @@ class FailingDisksTest {
         node.runHousekeeping();
 
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.PRIMARY);
-        assertThat(node.replica(P).engine().get(key("before"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("before"))).isEqualTo(VALUE);
     }
 
     @Test
@@ -362,7 +362,7 @@ class FailingDisksTest {
 
         assertThat(node.disks.refusal(disk)).isNotNull();
         assertThat(node.put(P, key("k"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
-        assertThat(node.replica(P).engine().get(key("k"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("k"))).isEqualTo(VALUE);
     }
 
     @Test
@@ -427,7 +427,7 @@ class FailingDisksTest {
         node.files.delete(parent(path).resolve("filler"));
         node.runHousekeeping();
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.LEARNER);
-        assertThat(node.replica(P).engine().get(key("k"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("k"))).isEqualTo(VALUE);
         assertThat(aside(path, ".err")).isEmpty();
     }
 
@@ -473,7 +473,7 @@ class FailingDisksTest {
         node.sendDirective(P, 1, OTHER, List.of(SELF));
         Path path = node.replica(P).path();
         node.readsFind = Kind.DAMAGE;
-        assertThatThrownBy(() -> node.replica(P).engine().get(key("k"))).hasMessageContaining("block 7");
+        assertThatThrownBy(() -> node.replica(P).rows().get(key("k"))).hasMessageContaining("block 7");
         node.time.advance(500);
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.ERROR);
         assertThat(node.report(P).getMessage()).contains("block 7 is damaged");
@@ -490,7 +490,7 @@ class FailingDisksTest {
         node.sendDirective(P, 1, SELF, List.of());
         node.put(P, key("k"), VALUE);
         node.readsFind = Kind.DAMAGE;
-        assertThatThrownBy(() -> node.replica(P).engine().snapshot()).hasMessageContaining("block 7");
+        assertThatThrownBy(() -> node.replica(P).rows().snapshot()).hasMessageContaining("block 7");
         node.time.advance(500);
         node.readsFind = null;
 
@@ -498,7 +498,7 @@ class FailingDisksTest {
         assertThat(node.report(P).getMessage())
                 .contains("is damaged, but holds the only copy of the data")
                 .contains("block 7");
-        assertThat(node.replica(P).engine().get(key("k"))).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(key("k"))).isEqualTo(VALUE);
         assertThat(node.put(P, key("more"), VALUE)).isEqualTo(ErrorCode.ERR_OK);
         node.sendDirective(P, 2, SELF, List.of(OTHER));
         assertThat(node.report(P).getRole())

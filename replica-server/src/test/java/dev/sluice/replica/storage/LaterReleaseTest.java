@@ -71,6 +71,6 @@ class LaterReleaseTest {
 
     private void assertIsBack() {
         node.sendDirective(P, 3, SELF, List.of());
-        assertThat(node.replica(P).engine().get(KEY)).isEqualTo(new byte[12]);
+        assertThat(node.replica(P).rows().get(KEY)).isEqualTo(new byte[12]);
     }
 }

@@ -62,8 +62,8 @@ class ExpiredRowCleanerTest {
         node.time.advance(2L * INTERVAL_MS + 5_000);
 
         assertThat(rows()).isEqualTo(2);
-        assertThat(node.replica(P).engine().get(key("short"))).isNull();
-        assertThat(node.replica(P).engine().get(key("for ever"))).isNotNull();
+        assertThat(node.replica(P).rows().get(key("short"))).isNull();
+        assertThat(node.replica(P).rows().get(key("for ever"))).isNotNull();
     }
 
     @Test
@@ -109,7 +109,7 @@ class ExpiredRowCleanerTest {
         node.time.advance(2L * INTERVAL_MS);
 
         assertThat(rows()).isEqualTo(1);
-        assertThat(node.replica(P).engine().get(key("long"))).isNotNull();
+        assertThat(node.replica(P).rows().get(key("long"))).isNotNull();
     }
 
     @Test
@@ -168,7 +168,7 @@ class ExpiredRowCleanerTest {
 
     private int rows() {
         int rows = 0;
-        try (EngineSnapshot snapshot = node.replica(P).engine().snapshot();
+        try (EngineSnapshot snapshot = node.replica(P).rows().snapshot();
                 EngineSnapshot.Cursor cursor = snapshot.cursor()) {
             for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
                 rows++;

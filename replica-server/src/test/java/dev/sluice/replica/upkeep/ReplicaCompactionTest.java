@@ -11,7 +11,7 @@ import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.compaction.CompactionView.State;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.driver.OneNode;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.storage.ReplicaSettings;

@@ -113,7 +113,7 @@ class ScrubTest {
         corruptEngine();
         assertThat(scrub()).isEqualTo(State.CORRUPT);
         assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.PRIMARY);
-        assertThat(node.replica(P).engine().get(KEY)).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(KEY)).isEqualTo(VALUE);
 
         restartAsPrimary();
         assertThat(node.replicas.corruptions().unrepaired()).isEqualTo(1);
@@ -169,7 +169,7 @@ class ScrubTest {
         node.sendDirective(P, 2, SELF, List.of());
         node.runHousekeeping();
 
-        assertThat(node.replica(P).engine().get(KEY)).isEqualTo(VALUE);
+        assertThat(node.replica(P).rows().get(KEY)).isEqualTo(VALUE);
         assertThat(node.replicas.corruptions().repaired()).isEqualTo(1);
     }
 

@@ -2,7 +2,7 @@ package dev.sluice.replica.engine.testing;
 
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
-import dev.sluice.replica.engine.Engine.CompactionMark;
+import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.ServingOrder;
 import dev.sluice.replica.mutation.Change.Publish;

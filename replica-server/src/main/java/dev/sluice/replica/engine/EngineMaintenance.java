@@ -1,0 +1,35 @@
+package dev.sluice.replica.engine;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** The background work on an engine's stored files, which leaves its visible rows and its applied decree unchanged. */
+public interface EngineMaintenance extends EngineReader, EngineCompaction {
+    /**
+     * Removes the given rows if they have expired at {@code expiryNow} (seconds since 2016), and returns their number. The decree does not
+     * change: expired rows are invisible, so replicas with and without them are equivalent. The owner calls this between mutations, so that
+     * a concurrently rewritten row is not removed.
+     */
+    int removeExpired(List<byte[]> keys, int expiryNow);
+
+    /**
+     * Makes the applied rows and decree durable atomically, and returns the durable decree. May be slow, so it runs on a maintenance pool,
+     * concurrently with {@link EngineWriter#apply}.
+     */
+    long flush();
+
+    /**
+     * Flushes and writes a RocksDB checkpoint into a new directory, using hard links where possible. Returns the checkpoint's decree.
+     * Mutually exclusive with {@link EngineWriter#publish}.
+     */
+    long checkpoint(Path directory);
+
+    /** The files that hold the durable state of all generations, in ascending order of their numbers. */
+    List<StoredFile> storedFiles();
+
+    /**
+     * Verifies a file of {@link #storedFiles} or of a {@link #checkpoint} against the checksums that were made when it was written.
+     * Throws {@link EngineException.Kind#DAMAGE} on a mismatch. A file that has become obsolete passes. Blocks.
+     */
+    void verify(Path file);
+}

@@ -1,0 +1,38 @@
+package dev.sluice.replica.engine;
+
+import dev.sluice.replica.mutation.Change.Publish;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+
+/** The work on a load's staged files that precedes {@link EngineWriter#publish}. It changes no visible row. Blocks; thread-safe. */
+public interface EngineStaging {
+    /**
+     * Why these files cannot be loaded with mode {@code behind}: the engine does not allow it, or two of the files overlap. Empty if
+     * they can. The answer does not depend on the rows in the engine.
+     */
+    Optional<String> findBehindConflict(List<Path> stagedFiles);
+
+    /**
+     * Does one bounded step of the work that can precede the decision to publish: it fills the hidden generation of a {@code replace}, and
+     * exports the writes that the load keeps. Returns true if another step must follow. Later calls catch up with new writes, and redo
+     * what a {@link EngineMaintenance#checkpoint} has dropped. May be left out. Nothing of it is visible, or survives a restart.
+     *
+     * @param reserve receives the disk space that the export still needs, before each file; its exception ends the step
+     */
+    boolean stagePublish(Publish publish, List<Path> stagedFiles, LongConsumer reserve);
+
+    /**
+     * Prepares a publish that is about to be applied, so that the critical step is short. It completes the work of {@link #stagePublish}.
+     * For {@code merge} it links the staged files and caches their indexes, for {@code behind} it also filters them, and for a rollback it
+     * checks that the generation is kept. Runs on a maintenance pool, may be repeated, and may be left out.
+     *
+     * <p>It promises no durability. It flushes only if the publish would otherwise have to: when it ingests into unflushed rows, or an
+     * earlier publish is not durable yet. Callers that need a durable decree use {@link EngineMaintenance#flush}.
+     */
+    void preparePublish(Publish publish, List<Path> stagedFiles);
+
+    /** Frees the disk space of whatever was staged or prepared but not published. Does nothing once the engine is closed. */
+    void discardPrepared();
+}
