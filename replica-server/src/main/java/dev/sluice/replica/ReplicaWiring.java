@@ -26,6 +26,7 @@ import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.lifecycle.Replicas;
@@ -40,7 +41,9 @@ import dev.sluice.replica.request.ClientHandlers;
 import dev.sluice.replica.request.ReadLimits;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import java.nio.file.Path;
 import java.util.List;
@@ -90,7 +93,7 @@ public record ReplicaWiring(
             EngineFactory engines,
             Function<Path, MutationLog> logs,
             NodeLoads loads,
-            NodeCheckpoints saves,
+            NodeCheckpoints appCheckpoints,
             NodeThrottle throttle,
             Function<Path, Executor> maintenance,
             Function<Path, Executor> publishes,
@@ -118,26 +121,22 @@ public record ReplicaWiring(
         };
         AtomicReference<ClientHandlers> readers = new AtomicReference<>();
         AgreedClock agreedClock = new AgreedClock(world.clock());
-        ReplicaServices services = new ReplicaServices(
-                world.self(),
-                world.identity().incarnation(),
-                world.identity()::format,
-                agreedClock,
+        StorageServices storage = new StorageServices(
+                settings(config),
                 world.files(),
                 world.disks(),
                 world.engines(),
                 world.logs(),
-                world.rpc(),
                 world.maintenance(),
                 world.publishes(),
-                new CompactionSlots(world.compacting(), config.get(ReplicaOptions.COMPACTIONS_MAX)),
-                world.saves(),
-                new NodeScrubs(
-                        world.clock(),
-                        config.get(ReplicaOptions.SCRUB_INTERVAL_SECONDS) * 1000L,
-                        config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
-                        world.throttle().budget()::tryAcquire),
                 new CorruptionTracker(world.clock()),
+                gpid -> {
+                    ClientHandlers clients = readers.get();
+                    if (clients != null) {
+                        clients.endScans(gpid);
+                    }
+                });
+        LearnServices learning = new LearnServices(
                 checkpointStore,
                 new CheckpointDownloader(
                         world.rpc(),
@@ -146,15 +145,25 @@ public record ReplicaWiring(
                         throttle,
                         world.control(),
                         world.learning(),
-                        config.get(ReplicaOptions.LEARN_CONCURRENT_MAX)),
-                world.loads(),
-                gpid -> {
-                    ClientHandlers clients = readers.get();
-                    if (clients != null) {
-                        clients.endScans(gpid);
-                    }
-                },
-                settings(config));
+                        config.get(ReplicaOptions.LEARN_CONCURRENT_MAX)));
+        MaintenanceServices background = new MaintenanceServices(
+                new CompactionSlots(world.compacting(), config.get(ReplicaOptions.COMPACTIONS_MAX)),
+                world.appCheckpoints(),
+                new NodeScrubs(
+                        world.clock(),
+                        config.get(ReplicaOptions.SCRUB_INTERVAL_SECONDS) * 1000L,
+                        config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
+                        world.throttle().budget()::tryAcquire));
+        ReplicaServices services = new ReplicaServices(
+                world.self(),
+                world.identity().incarnation(),
+                world.identity()::format,
+                agreedClock,
+                world.rpc(),
+                storage,
+                learning,
+                background,
+                world.loads());
         Lease lease = new Lease(world.clock());
         NodeStreamAdapter node = new NodeStreamAdapter(
                 world.disks(), config.get(ReplicaOptions.RACK), world.throttle().budget()::processorsMax);

@@ -42,7 +42,7 @@ record DigestCommand(Replicas replicas, Clock clock) {
     private ObjectNode digest(Replica replica) {
         EngineStatus engine = replica.engine();
         EngineReader rows = replica.rows();
-long before = engine.appliedDecree();
+        long before = engine.appliedDecree();
         EngineDigest digest;
         try (EngineSnapshot snapshot = rows.snapshot()) {
             digest = EngineDigest.of(snapshot, StoredValue.expiryNow(clock.wallMs()));

@@ -53,7 +53,8 @@ public final class GroupHandlers {
                         request.getGpid(),
                         responder,
                         () -> GroupMessages.prepare(request),
-                        Replica::onPrepare));
+                        (replica, prepare, reply) ->
+                                replica.replicator().prepares().onPrepare(prepare, reply)));
         handlers.on(
                 InternalRpcs.LEARN,
                 Access.SERVERS,
@@ -62,7 +63,8 @@ public final class GroupHandlers {
                         request.getGpid(),
                         responder,
                         () -> LearnResponder.Request.of(request),
-                        Replica::onLearn));
+                        (replica, learn, reply) ->
+                                replica.replicator().learnResponder().onRequest(learn, reply)));
         handlers.on(
                 InternalRpcs.GROUP_LOAD,
                 Access.SERVERS,
@@ -71,7 +73,7 @@ public final class GroupHandlers {
                         request.getGpid(),
                         responder,
                         () -> LoadWire.groupOrder(request, replicas.self()),
-                        (replica, order, reply) -> replica.groupLoads().onOrder(order, reply)));
+                        (replica, order, reply) -> replica.loadDispatcher().onOrder(order, reply)));
         handlers.on(
                 InternalRpcs.LOAD_PROGRESS,
                 Access.SERVERS,
@@ -80,7 +82,7 @@ public final class GroupHandlers {
                         request.getGpid(),
                         responder,
                         () -> LoadWire.progress(request),
-                        (replica, progress, reply) -> replica.groupLoads().onProgress(progress, reply)));
+                        (replica, progress, reply) -> replica.loadDispatcher().onProgress(progress, reply)));
         handlers.on(
                 InternalRpcs.LEARN_FILE,
                 Access.SERVERS,

@@ -21,7 +21,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The interface of a replica to the bulk load code. Calls and callbacks run on {@link #loop}. */
+/**
+ * The replica that is being loaded, as the load code sees it. This is the way up: reports, messages and publishes leave the load code
+ * here, and orders enter it through {@link ReplicaLoads}. Calls and callbacks run on {@link #loop}.
+ */
 public interface LoadTarget extends ReplicaLoadView {
     Gpid gpid();
 

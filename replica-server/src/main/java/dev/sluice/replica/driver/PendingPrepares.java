@@ -10,6 +10,7 @@ import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.PrepareReply;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,10 +25,10 @@ final class PendingPrepares {
     private final Map<Long, Responder<PrepareReply>> unanswered = new HashMap<>();
     private long lastToken;
 
-    PendingPrepares(EventLoop loop, Applier applier, ReplicaHealth health, long incarnation, RoleHost replica) {
-        this.loop = loop;
-        this.applier = applier;
-        this.health = health;
+    PendingPrepares(ReplicaStorage storage, long incarnation, RoleHost replica) {
+        this.loop = storage.loop();
+        this.applier = storage.applier();
+        this.health = storage.health();
         this.incarnation = incarnation;
         this.replica = replica;
     }

@@ -3,15 +3,19 @@ package dev.sluice.replica.driver;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineStaging;
+import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.LoadPartReply;
@@ -26,13 +30,22 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Adapts a replica to the interface that the bulk load code uses. */
-record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDirectory) implements LoadTarget {
+/** Carries out the requests of the load code with the replica's storage, role and network. It never calls the load code. */
+record ReplicaLoadTarget(
+        ReplicaServices services,
+        ReplicaStorage storage,
+        RoleDriver role,
+        ClientWrites writes,
+        HistoryKeeper historyKeeper,
+        ReplicaMaintenance maintenance,
+        Runnable requestScrub,
+        Runnable onReportChanged)
+        implements LoadTarget {
     private static final int TIMEOUT_MS = 3_000;
 
     @Override
     public Gpid gpid() {
-        return replica.gpid();
+        return storage.gpid();
     }
 
     @Override
@@ -47,69 +60,77 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
 
     @Override
     public EventLoop loop() {
-        return replica.loop();
+        return storage.loop();
+    }
+
+    @Override
+    public Path loadDirectory() {
+        return storage.directory().load();
     }
 
     @Override
     public ReplicaView view() {
-        return replica.view();
+        return role.view();
     }
 
     @Override
     public long publishedLoadId() {
-        return replica.publishedLoadId();
+        return storage.slot().publishedLoadId();
     }
 
     @Override
     public EngineStaging engine() {
- return replica.engine();
-}
+        return storage.slot().engine();
+    }
 
     @Override
     public boolean keepsGeneration(long id) {
-        return replica.keepsGeneration(id);
+        EngineStatus engine = storage.slot().engine();
+        return !maintenance.isDropping(id)
+                && engine.servingOrder().wasServed(id)
+                && engine.generations().stream().anyMatch(each -> each.id() == id);
     }
 
     @Override
     public HistoryPin historyPin(long loadId) {
-        return replica.historyPin(loadId);
+        return historyKeeper.pinOf(loadId);
     }
 
     @Override
     public boolean awaitsPublish(long loadId) {
-        return replica.awaitsPublish(loadId);
+        return role.recentMutations().mayPublishAfter(appliedDecree(), loadId);
     }
 
     @Override
     public long appliedDecree() {
-        return replica.appliedDecree();
+        return storage.slot().appliedDecree();
     }
 
     @Override
     public long durableDecree() {
-        return replica.durable();
+        return storage.slot().durableDecree();
     }
 
     @Override
     public void flushSoon(long decree) {
-        replica.flushSoon(decree);
+        storage.flushSoon(decree);
     }
 
     @Override
     public void reportChanged() {
-        replica.reportChanged();
+        onReportChanged.run();
     }
 
     @Override
     public boolean hasAppliedPin(long loadId) {
-        return replica.engine().history().isPinnedFor(loadId);
+        return storage.slot().engine().history().isPinnedFor(loadId);
     }
 
     @Override
     public void preparePublish(Publish publish, List<Path> stagedFiles, Consumer<@Nullable RuntimeException> done) {
         EngineStaging engine = engine();
         Publish expected = withTime(publish);
-        services.publishes().apply(loadDirectory).execute(() -> {
+        services.storage().publishPools().apply(loadDirectory()).execute(() -> {
             RuntimeException failure =
                     new IllegalStateException("preparing the publish was aborted; see the server log");
             try {
@@ -119,7 +140,7 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
                 failure = e;
                 if (e instanceof EngineException broken && broken.kind() == EngineException.Kind.DAMAGE) {
                     // Either the engine or a staged file is corrupt. The scrub tells which.
-                    replica.requestScrub();
+                    requestScrub.run();
                 }
             } finally {
                 RuntimeException result = failure;
@@ -130,7 +151,8 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
 
     /** The env alone does not decide: it is removed only some time after the restore, when the next load may have begun. */
     private boolean isRestore() {
-        return replica.publishedLoadId() == 0 && replica.isBeingRestored();
+        var app = role.app();
+        return publishedLoadId() == 0 && app != null && RestoreEnvs.isInProgress(app.getEnvs());
     }
 
     private Publish withTime(Publish publish) {
@@ -158,7 +180,7 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
                 return;
             }
             Publish stamped = withTime(isRestore() ? publish.asRestore() : publish);
-            replica.publish(
+            writes.mark(
                     services.format().getAsInt() >= ServingPeriods.SINCE_FORMAT ? stamped.trackingPeriods() : stamped,
                     (decree, error) -> done.accept(
                             decree, error.isOk() ? null : new RpcException(error, "load " + publish.loadId())));
@@ -168,45 +190,33 @@ record ReplicaLoadTarget(Replica replica, ReplicaServices services, Path loadDir
     @Override
     public void sendGroupLoad(
             HostPort member, GroupLoadRequest request, BiConsumer<@Nullable GroupLoadReply, @Nullable Throwable> done) {
-        Replies.handleOnLoop(
-                services.rpc()
-                        .call(
-                                member,
-                                InternalRpcs.GROUP_LOAD,
-                                RequestHeader.toPartition(gpid(), TIMEOUT_MS, 0),
-                                request),
-                loop(),
-                done);
+        Replies.handleOnLoop(services.rpc().call(member, InternalRpcs.GROUP_LOAD, header(), request), loop(), done);
     }
 
     @Override
     public void sendProgress(
             LoadProgressRequest progress, BiConsumer<@Nullable LoadProgressReply, @Nullable Throwable> done) {
-        HostPort primary = replica.primary();
+        HostPort primary = role.role().configuration().primary();
         if (primary == null) {
             RpcException nobody = new RpcException(ErrorCode.ERR_INVALID_STATE, gpid() + " has no primary");
             loop().execute(() -> done.accept(null, nobody));
             return;
         }
         Replies.handleOnLoop(
-                services.rpc()
-                        .call(
-                                primary,
-                                InternalRpcs.LOAD_PROGRESS,
-                                RequestHeader.toPartition(gpid(), TIMEOUT_MS, 0),
-                                progress),
-                loop(),
-                done);
+                services.rpc().call(primary, InternalRpcs.LOAD_PROGRESS, header(), progress), loop(), done);
     }
 
     @Override
     public CompletableFuture<LoadPartReply> requestPart(HostPort member, LoadPartRequest request) {
-        return services.rpc()
-                .call(member, InternalRpcs.LOAD_PART, RequestHeader.toPartition(gpid(), TIMEOUT_MS, 0), request);
+        return services.rpc().call(member, InternalRpcs.LOAD_PART, header(), request);
+    }
+
+    private RequestHeader header() {
+        return RequestHeader.toPartition(gpid(), TIMEOUT_MS, 0);
     }
 
     @Override
     public void failReplica(String message) {
-        loop().execute(() -> replica.failForNodeProblem(message));
+        loop().execute(() -> storage.health().failForNodeProblem(message));
     }
 }

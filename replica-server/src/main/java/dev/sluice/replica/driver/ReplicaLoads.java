@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The callbacks through which a replica notifies and queries the bulk load code. Unless noted otherwise, they run on the replica's event
- * loop and must not block.
+ * The load code of one replica, as the replica sees it. This is the way down: orders and events enter the load code here, and its
+ * requests leave through {@link LoadTarget}. Unless noted otherwise, the methods run on the replica's event loop and must not block.
  */
 public interface ReplicaLoads extends AutoCloseable {
     /** Creates the loads of each replica. */

@@ -13,6 +13,7 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
 import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaMetadataWriter;
+import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -38,27 +39,23 @@ public final class Reporter {
     private boolean isQueued;
 
     Reporter(
-            Gpid gpid,
-            EventLoop loop,
-            RecentMutations recentMutations,
+            ReplicaStorage storage,
+            RoleDriver replica,
             Lineage lineage,
-            EngineSlot slot,
-            ReplicaMetadataWriter metadata,
             ReplicaLoads loads,
-            ReplicaMaintenance upkeep,
+            ReplicaMaintenance maintenance,
             StoredEpochs storedEpochs,
-            RoleHost replica,
             Consumer<ReplicaReport> onReport) {
-        this.gpid = gpid;
-        this.loop = loop;
-        this.recentMutations = recentMutations;
-        this.lineage = lineage;
-        this.slot = slot;
-        this.metadata = metadata;
-        this.loads = loads;
-        this.maintenance = upkeep;
-        this.storedEpochs = storedEpochs;
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.slot = storage.slot();
+        this.metadata = storage.metadata();
+        this.recentMutations = replica.recentMutations();
         this.replica = replica;
+        this.lineage = lineage;
+        this.loads = loads;
+        this.maintenance = maintenance;
+        this.storedEpochs = storedEpochs;
         this.onReport = onReport;
     }
 
@@ -106,7 +103,7 @@ public final class Reporter {
                 && slot.engine().history().isRecording()) {
             report.setHistorySinceMs(slot.engine().history().sinceMs());
         }
-        report.setCheckpoint(maintenance.save().report());
+        report.setCheckpoint(maintenance.checkpoint().report());
         if (!storedEpochs.reports().isEmpty()) {
             report.setKeptEpochs(storedEpochs.reports());
         }

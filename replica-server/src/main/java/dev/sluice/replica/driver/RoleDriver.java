@@ -4,11 +4,13 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.Limits;
 import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Step;
+import dev.sluice.replica.storage.OpenedReplica;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,21 +37,27 @@ final class RoleDriver implements RoleHost {
 
     /** @param onMember runs when the replica has become primary or secondary */
     RoleDriver(
+            ReplicaServices services,
             Gpid gpid,
             EventLoop loop,
-            RecentMutations recentMutations,
-            Role initial,
+            OpenedReplica opened,
             Consumer<Effect> performer,
             Runnable onViewChanged,
             Runnable onMember) {
         this.gpid = gpid;
         this.loop = loop;
-        this.recentMutations = recentMutations;
         this.performer = performer;
         this.onViewChanged = onViewChanged;
         this.onMember = onMember;
-        this.role = initial;
+        Limits limits = services.storage().settings().limits();
+        this.recentMutations = new RecentMutations(
+                limits, opened.engine().appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
+        this.role = Role.initial(services.self(), recentMutations, limits);
         this.view = newView(false);
+    }
+
+    RecentMutations recentMutations() {
+        return recentMutations;
     }
 
     @Override

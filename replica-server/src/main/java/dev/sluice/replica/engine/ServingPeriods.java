@@ -147,7 +147,8 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
      * @param to the current generation after the publish
      * @param mergedRows the rows that the load adds to the current generation
      */
-    public static ServingPeriods after(Publish publish, EngineStatus engine, WriteHistory next, long to, long mergedRows) {
+    public static ServingPeriods after(
+            Publish publish, EngineStatus engine, WriteHistory next, long to, long mergedRows) {
         if (!engine.servingPeriods().isTracked() && !publish.tracksPeriods()) {
             return NONE;
         }

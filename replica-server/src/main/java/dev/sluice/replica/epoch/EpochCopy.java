@@ -112,11 +112,11 @@ final class EpochCopy {
         this.gpid = gpid;
         this.epoch = epoch;
         this.loop = loop;
-        this.maintenance = services.maintenance(path);
+        this.maintenance = services.storage().maintenance(path);
         this.slot = slot;
         this.peers = peers;
         this.onReportChanged = onReportChanged;
-        this.disk = new CopyEngine(services, path, epoch);
+        this.disk = new CopyEngine(services.storage(), path, epoch);
         this.notBeforeMs = loop.nowMs();
     }
 
@@ -328,7 +328,7 @@ final class EpochCopy {
         problem = null;
         if (wasCorrupt) {
             wasCorrupt = false;
-            services.corruptions().onEpochCopyRepaired();
+            services.storage().corruptions().onEpochCopyRepaired();
         }
     }
 
@@ -375,7 +375,7 @@ final class EpochCopy {
         if (isDamage(failure)) {
             LOG.error("{}: the copy of epoch {} is corrupt and will be rebuilt: {}", gpid, epoch, failure.getMessage());
             wasCorrupt = true;
-            services.corruptions().onEpochCopyFound();
+            services.storage().corruptions().onEpochCopyFound();
         } else {
             LOG.warn("{}: the copy of epoch {} has failed: {}", gpid, epoch, failure.getMessage());
         }
@@ -390,8 +390,9 @@ final class EpochCopy {
 
     /** Runs the step once the bytes of the steps before it have passed the throttle. */
     private void throttled(Runnable step) {
-        long waitMs =
-                unthrottledBytes == 0 ? 0 : services.tryTransfer((int) Math.min(Integer.MAX_VALUE, unthrottledBytes));
+        long waitMs = unthrottledBytes == 0
+                ? 0
+                : services.throttle().applyAsLong((int) Math.min(Integer.MAX_VALUE, unthrottledBytes));
         if (waitMs == 0) {
             unthrottledBytes = 0;
             step.run();

@@ -4,16 +4,13 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.replica.storage.StorageServices;
 import java.util.function.IntSupplier;
+import java.util.function.IntToLongFunction;
 
-/** The server-wide services that the copies of kept epochs use. */
-public interface StoredEpochServices extends StorageServices {
-    HostPort self();
-
-    /** The format version that the cluster writes. */
-    IntSupplier format();
-
-    RpcClient rpc();
-
-    /** Acquires the bytes from the transfer throttle and returns 0, or returns the milliseconds to wait before retrying. */
-    long tryTransfer(int bytes);
-}
+/**
+ * The server-wide services that the copies of kept epochs use.
+ *
+ * @param format the format version that the cluster writes
+ * @param throttle acquires bytes from the transfer throttle and returns 0, or returns the milliseconds to wait before retrying
+ */
+public record StoredEpochServices(
+        StorageServices storage, HostPort self, IntSupplier format, RpcClient rpc, IntToLongFunction throttle) {}

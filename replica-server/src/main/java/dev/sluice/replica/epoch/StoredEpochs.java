@@ -7,6 +7,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.KeptEpochReport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,18 +51,12 @@ public final class StoredEpochs {
 
     /** @param onReportChanged called when {@link #reports} changes */
     public StoredEpochs(
-            StoredEpochServices services,
-            Gpid gpid,
-            Path directory,
-            EventLoop loop,
-            EngineSlot slot,
-            RoleHost replica,
-            Runnable onReportChanged) {
+            StoredEpochServices services, ReplicaStorage storage, RoleHost replica, Runnable onReportChanged) {
         this.services = services;
-        this.gpid = gpid;
-        this.directory = directory;
-        this.loop = loop;
-        this.slot = slot;
+        this.directory = storage.directory().epochs();
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.slot = storage.slot();
         this.replica = replica;
         this.onReportChanged = onReportChanged;
     }
@@ -188,9 +183,9 @@ public final class StoredEpochs {
         if (closed) {
             return;
         }
-        services.maintenance(directory).execute(() -> {
+        services.storage().maintenance(directory).execute(() -> {
             try {
-                List<Long> found = services.files().list(directory).stream()
+                List<Long> found = services.storage().files().list(directory).stream()
                         .filter(name -> name.matches("\\d{1,18}"))
                         .map(Long::parseLong)
                         .toList();

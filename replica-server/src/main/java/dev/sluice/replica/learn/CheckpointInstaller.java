@@ -10,6 +10,7 @@ import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.EngineSwap;
 import dev.sluice.replica.storage.Flusher;
 import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.replica.storage.ReplicaStorage;
 import java.util.function.Consumer;
 
 /** Replaces a replica's engine with a downloaded checkpoint, and restarts the log after the checkpoint's decree. */
@@ -27,21 +28,13 @@ public final class CheckpointInstaller {
     private boolean inProgress;
 
     /** Creates the installer; {@code onInstalled} receives the new engine before the role is notified. */
-    public CheckpointInstaller(
-            EventLoop loop,
-            ReplicaDirectory directory,
-            MutationLog log,
-            Applier applier,
-            Flusher flusher,
-            EngineSwap swap,
-            RoleHost replica,
-            Consumer<Engine> onInstalled) {
-        this.loop = loop;
-        this.directory = directory;
-        this.log = log;
-        this.applier = applier;
-        this.flusher = flusher;
-        this.swap = swap;
+    public CheckpointInstaller(ReplicaStorage storage, RoleHost replica, Consumer<Engine> onInstalled) {
+        this.loop = storage.loop();
+        this.directory = storage.directory();
+        this.log = storage.log();
+        this.applier = storage.applier();
+        this.flusher = storage.flusher();
+        this.swap = storage.swap();
         this.replica = replica;
         this.onInstalled = onInstalled;
     }

@@ -3,6 +3,7 @@ package dev.sluice.replica.learn;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.log.LogException;
@@ -12,6 +13,8 @@ import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.LearnRequest;
 import java.io.IOException;
@@ -32,10 +35,14 @@ import org.slf4j.LoggerFactory;
 public final class LearnRequester {
     private static final Logger LOG = LoggerFactory.getLogger(LearnRequester.class);
 
-    private final LearnServices services;
+    private final RpcClient rpc;
+    private final CheckpointDownloader downloader;
+    private final StorageServices services;
     private final Gpid gpid;
     private final EventLoop loop;
+    /** The download directory for a checkpoint. */
     private final Path fetching;
+
     private final RoleHost replica;
     private final Supplier<RoleName> visibleRole;
     private final LongSupplier stagedLoadId;
@@ -47,24 +54,24 @@ public final class LearnRequester {
     /**
      * Creates the requester.
      *
-     * @param fetching the download directory for a checkpoint
      * @param visibleRole the role of the replica, for threads other than its loop
      */
     public LearnRequester(
-            LearnServices services,
-            Gpid gpid,
-            EventLoop loop,
-            Path fetching,
+            RpcClient rpc,
+            CheckpointDownloader downloader,
+            ReplicaStorage storage,
             RoleHost replica,
             Supplier<RoleName> visibleRole,
             LongSupplier stagedLoadId,
             CheckpointInstaller installer,
             Lineage lineage,
             Consumer<String> onDiverged) {
-        this.services = services;
-        this.gpid = gpid;
-        this.loop = loop;
-        this.fetching = fetching;
+        this.rpc = rpc;
+        this.downloader = downloader;
+        this.services = storage.services();
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.fetching = storage.directory().fetching();
         this.replica = replica;
         this.visibleRole = visibleRole;
         this.stagedLoadId = stagedLoadId;
@@ -84,12 +91,11 @@ public final class LearnRequester {
         }
         LearnRequest request = GroupMessages.request(gpid, effect.ask(), stagedLoadId.getAsLong());
         describeHistory(request);
-        CompletableFuture<LearnReply> answered = services.rpc()
-                .call(
-                        effect.primary(),
-                        InternalRpcs.LEARN,
-                        RequestHeader.toPartition(gpid, LearnReplies.ASK_TIMEOUT_MS, 0),
-                        request);
+        CompletableFuture<LearnReply> answered = rpc.call(
+                effect.primary(),
+                InternalRpcs.LEARN,
+                RequestHeader.toPartition(gpid, LearnReplies.ASK_TIMEOUT_MS, 0),
+                request);
         Replies.handleOnLoop(answered, loop, (reply, lost) -> onReply(effect, reply, lost));
     }
 
@@ -131,7 +137,7 @@ public final class LearnRequester {
             return;
         }
         LOG.info("{}: learning from RocksDB checkpoint {} of {}", gpid, reply.getCheckpointId(), effect.primary());
-        var unused = services.downloader()
+        var unused = downloader
                 .fetch(
                         effect.primary(),
                         gpid,

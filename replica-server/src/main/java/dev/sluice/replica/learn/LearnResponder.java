@@ -18,6 +18,9 @@ import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.rpc.Replies;
 import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.LearnRequest;
 import java.io.IOException;
@@ -27,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +40,8 @@ public final class LearnResponder {
     /** A learner that sends no request for this long no longer holds back log truncation. */
     private static final long READING_MS_MAX = 60_000;
 
-    private final LearnServices services;
+    private final LearnerCheckpointStore checkpointStore;
+    private final StorageServices services;
     private final Gpid gpid;
     private final EventLoop loop;
     private final MutationLog log;
@@ -46,7 +49,7 @@ public final class LearnResponder {
     private final Lineage lineage;
     private final EngineSlot slot;
     private final Path checkpointDirectory;
-    private final Supplier<String> engineDamage;
+    private final ReplicaHealth health;
     private final RoleHost replica;
     private final Map<Long, Responder<LearnReply>> unanswered = new HashMap<>();
 
@@ -73,25 +76,21 @@ public final class LearnResponder {
     private record Reading(long fromDecree, long atMs) {}
 
     public LearnResponder(
-            LearnServices services,
-            Gpid gpid,
-            EventLoop loop,
-            MutationLog log,
+            LearnerCheckpointStore checkpointStore,
+            ReplicaStorage storage,
             RecentMutations recentMutations,
             Lineage lineage,
-            EngineSlot slot,
-            Path checkpointDirectory,
-            Supplier<String> engineDamage,
             RoleHost replica) {
-        this.services = services;
-        this.gpid = gpid;
-        this.loop = loop;
-        this.log = log;
+        this.checkpointStore = checkpointStore;
+        this.services = storage.services();
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.log = storage.log();
+        this.slot = storage.slot();
+        this.health = storage.health();
+        this.checkpointDirectory = storage.directory().learnerCheckpoints();
         this.recentMutations = recentMutations;
         this.lineage = lineage;
-        this.slot = slot;
-        this.checkpointDirectory = checkpointDirectory;
-        this.engineDamage = engineDamage;
         this.replica = replica;
     }
 
@@ -195,7 +194,7 @@ public final class LearnResponder {
     }
 
     private void sendCheckpoint(CatchUpRequest ask, Responder<LearnReply> responder) {
-        String damage = engineDamage.get();
+        String damage = health.engineDamage();
         if (!damage.isEmpty()) {
             responder.reply(GroupMessages.refusal(
                     ErrorCode.ERR_CHECKPOINT_FAILED,
@@ -204,19 +203,19 @@ public final class LearnResponder {
         }
         EngineMaintenance source = slot.watched();
         long applied = slot.engine().appliedDecree();
-long known = Math.min(ask.lastCommitted(), recentMutations.committed());
-if (applied < known) {
+        long known = Math.min(ask.lastCommitted(), recentMutations.committed());
+        if (applied < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
             // applied.
             responder.reply(GroupMessages.refusal(
                     ErrorCode.ERR_CHECKPOINT_FAILED,
-                    "the primary has applied only up to decree " + applied + ", but the learner has "
-                            + known + "; retry later"));
+                    "the primary has applied only up to decree " + applied + ", but the learner has " + known
+                            + "; retry later"));
             return;
         }
         services.maintenance(checkpointDirectory).execute(Replies.guarded(responder, () -> {
             try {
-                var contents = services.checkpointStore().create(gpid, ask.learner(), source, checkpointDirectory);
+                var contents = checkpointStore.create(gpid, ask.learner(), source, checkpointDirectory);
                 LOG.info(
                         "{}: {} is learning from RocksDB checkpoint {} at decree {}",
                         gpid,

@@ -59,7 +59,8 @@ final class DamagedReplicas {
                 () -> control.execute(() -> {
                     table.putDamaged(
                             gpid,
-                            DamagedReplica.takenOutOfService(new ReplicaDirectory(services.files(), replica.path())));
+                            DamagedReplica.takenOutOfService(
+                                    new ReplicaDirectory(services.storage().files(), replica.path())));
                     table.settle(gpid);
                 }));
     }
@@ -81,13 +82,13 @@ final class DamagedReplicas {
             if (damage.mayReopen(this::isOnlyMember) && mayReopen(gpid, damage.path())) {
                 PartitionDirective newest = damage.newest();
                 table.beginTransition(gpid, null, newest);
-                services.maintenance(damage.path()).execute(() -> reopen(gpid, damage.path(), newest));
+                services.storage().maintenance(damage.path()).execute(() -> reopen(gpid, damage.path(), newest));
             }
         });
     }
 
     private boolean mayReopen(Gpid gpid, Path path) {
-        return !table.isChanging(gpid) && services.disks().refusal(path) == null;
+        return !table.isChanging(gpid) && services.storage().disks().refusal(path) == null;
     }
 
     private boolean isOnlyMember(PartitionDirective directive) {
@@ -113,18 +114,19 @@ final class DamagedReplicas {
 
     /** Blocks. */
     private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective lastDirective) {
-        ReplicaDirectory directory = new ReplicaDirectory(services.files(), path);
+        ReplicaDirectory directory = new ReplicaDirectory(services.storage().files(), path);
         ReplicaDirectory.Identity identity = null;
         try {
             identity = readOrRebuild(gpid, directory, lastDirective);
             opener.open(gpid, directory, identity, opened -> {
-                services.corruptions().onIntact(gpid);
+                services.storage().corruptions().onIntact(gpid);
                 table.putOpen(gpid, opened);
                 table.settle(gpid);
             });
         } catch (IOException | RuntimeException e) {
             LOG.warn("{}: cannot reopen the replica yet: {}", gpid, e.toString());
-            DamagedReplica still = DamagedReplica.failedToOpen(e, directory, identity, services.disks());
+            DamagedReplica still = DamagedReplica.failedToOpen(
+                    e, directory, identity, services.storage().disks());
             control.execute(() -> {
                 PartitionDirective newest = table.endTransition(gpid);
                 table.putDamaged(gpid, still);

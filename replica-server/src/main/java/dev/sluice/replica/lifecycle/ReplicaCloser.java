@@ -2,7 +2,7 @@ package dev.sluice.replica.lifecycle;
 
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.storage.StorageServices;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,10 +13,10 @@ final class ReplicaCloser {
     /** Load work normally stops promptly, but may hang in a block store. */
     private static final long WORK_END_MS_MAX = 10_000;
 
-    private final ReplicaServices services;
+    private final StorageServices services;
     private final EventLoop control;
 
-    ReplicaCloser(ReplicaServices services, EventLoop control) {
+    ReplicaCloser(StorageServices services, EventLoop control) {
         this.services = services;
         this.control = control;
     }

@@ -94,9 +94,9 @@ final class ReplicaCreator {
         ReplicaDirectory directory;
         try {
             DataDirectory dataDirectory =
-                    damage == null ? place(gpid) : services.disks().of(damage.path());
-            directory =
-                    new ReplicaDirectory(services.files(), dataDirectory.path().resolve(gpid.toString()));
+                    damage == null ? place(gpid) : services.storage().disks().of(damage.path());
+            directory = new ReplicaDirectory(
+                    services.storage().files(), dataDirectory.path().resolve(gpid.toString()));
         } catch (IOException e) {
             LOG.error("{}: cannot create the replica: {}", gpid, e.getMessage());
             refuse(gpid, directive, String.valueOf(e.getMessage()));
@@ -110,8 +110,8 @@ final class ReplicaCreator {
         table.beginTransition(gpid, directory.path(), directive);
         ReplicaDirectory.Identity identity =
                 new ReplicaDirectory.Identity(clusterId.get(), gpid, directive.getApp(), Ballot.NONE);
-        services.maintenance(directory.path()).execute(() -> {
-            boolean isNew = damage == null && !services.files().exists(directory.path());
+        services.storage().maintenance(directory.path()).execute(() -> {
+            boolean isNew = damage == null && !services.storage().files().exists(directory.path());
             try {
                 if (damage != null) {
                     clearDirectory(damage, directory.path());
@@ -136,8 +136,8 @@ final class ReplicaCreator {
 
     private boolean canCreate(Gpid gpid, PartitionDirective directive) {
         return refusal(table.findDamaged(gpid), directive, false) == null
-                && services.disks().usable().stream()
-                        .anyMatch(disk -> services.disks().refusal(disk.path()) == null
+                && services.storage().disks().usable().stream()
+                        .anyMatch(disk -> services.storage().disks().refusal(disk.path()) == null
                                 && !leftAlone.containsKey(disk.path().resolve(gpid.toString())));
     }
 
@@ -161,7 +161,8 @@ final class ReplicaCreator {
     }
 
     private DataDirectory place(Gpid gpid) throws IOException {
-        return services.disks()
+        return services.storage()
+                .disks()
                 .place(
                         directory -> table.count(directory, each -> each.appId() == gpid.appId()),
                         directory -> table.count(directory, each -> true));
@@ -171,7 +172,7 @@ final class ReplicaCreator {
     private void clearDirectory(DamagedReplica damage, Path path) throws IOException {
         if (damage.isMovedAside() || isGone(damage.path())) {
             damage.markMovedAside();
-            services.files().deleteTree(path);
+            services.storage().files().deleteTree(path);
         } else {
             garbage.moveAside(damage.path(), ReplicaDirectoryTrash.Kind.DAMAGED);
             damage.markMovedAside();
@@ -181,13 +182,13 @@ final class ReplicaCreator {
     /** Lists the parent, so that a disk error throws instead of looking like a missing directory. */
     private boolean isGone(Path path) throws IOException {
         Path parent = Objects.requireNonNull(path.getParent(), "a replica directory must have a parent");
-        return !services.files().list(parent).contains(String.valueOf(path.getFileName()));
+        return !services.storage().files().list(parent).contains(String.valueOf(path.getFileName()));
     }
 
     /** Deletes a partially created replica. The next start would open it, although it may have been recreated on another disk. */
     private void deletePartiallyCreated(Path path) {
         try {
-            services.files().deleteTree(path);
+            services.storage().files().deleteTree(path);
         } catch (IOException e) {
             LOG.error("{}: cannot delete the partially created replica; remove the directory manually", path, e);
         }

@@ -29,7 +29,7 @@ final class ReplicaOpener {
     /** Opens a replica and passes it to {@code then} on the control loop. Blocks. */
     void open(Gpid gpid, ReplicaDirectory directory, ReplicaDirectory.Identity identity, Consumer<Replica> then)
             throws IOException {
-        OpenedReplica opened = OpenedReplica.open(services, directory, gpid);
+        OpenedReplica opened = OpenedReplica.open(services.storage(), directory, gpid);
         EventLoop loop = loops.get(Math.floorMod((gpid.hashCode() * 0x9E3779B9) >>> 16, loops.size()));
         loop.execute(() -> {
             Replica replica = new Replica(

@@ -4,8 +4,8 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.driver.Replica;
-import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.PartitionDirective;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 final class ReplicaRemover {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRemover.class);
 
-    private final ReplicaServices services;
+    private final StorageServices services;
     private final EventLoop control;
     private final ReplicaTable table;
     private final ReplicaCloser closer;
@@ -25,7 +25,7 @@ final class ReplicaRemover {
     private final Consumer<Gpid> onRemoved;
 
     ReplicaRemover(
-            ReplicaServices services,
+            StorageServices services,
             EventLoop control,
             ReplicaTable table,
             ReplicaCloser closer,

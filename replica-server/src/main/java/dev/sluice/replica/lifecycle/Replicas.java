@@ -87,19 +87,19 @@ public final class Replicas implements ReplicaLookup {
         this.control = control;
         this.clusterId = clusterId;
         this.garbage = new ReplicaDirectoryTrash(
-                services.files(),
+                services.storage().files(),
                 services.agreedClock(),
                 control,
-                services.maintenance(),
+                services.storage().maintenancePools(),
                 givenUpDelayMs,
                 damagedDelayMs);
         this.opener = new ReplicaOpener(services, control, loops, listener);
-        ReplicaCloser closer = new ReplicaCloser(services, control);
+        ReplicaCloser closer = new ReplicaCloser(services.storage(), control);
         this.newReplicas = new ReplicaCreator(
                 services, control, table, opener, garbage, clusterId, listener::onReport, mayLackReplicas);
         this.damagedReplicas =
                 new DamagedReplicas(services, control, table, opener, closer, clusterId, listener::onReport);
-        this.remover = new ReplicaRemover(services, control, table, closer, garbage, listener::onRemoved);
+        this.remover = new ReplicaRemover(services.storage(), control, table, closer, garbage, listener::onRemoved);
     }
 
     @Override
@@ -108,11 +108,11 @@ public final class Replicas implements ReplicaLookup {
     }
 
     public NodeScrubs scrubs() {
-        return services.scrubs();
+        return services.maintenance().scrubs();
     }
 
     public CorruptionTracker corruptions() {
-        return services.corruptions();
+        return services.storage().corruptions();
     }
 
     @Override
@@ -133,10 +133,11 @@ public final class Replicas implements ReplicaLookup {
     /** Opens all replicas found on disk. Must complete before any other call. */
     public CompletableFuture<Void> openAll() {
         CompletableFuture<ReplicaDiscovery> discovered = new CompletableFuture<>();
-        List<Path> data =
-                services.disks().usable().stream().map(DataDirectory::path).toList();
-        services.maintenance(data.get(0)).execute(() -> {
-            ReplicaDiscovery found = new ReplicaDiscovery(services.files(), clusterId.get(), garbage);
+        List<Path> data = services.storage().disks().usable().stream()
+                .map(DataDirectory::path)
+                .toList();
+        services.storage().maintenance(data.get(0)).execute(() -> {
+            ReplicaDiscovery found = new ReplicaDiscovery(services.storage().files(), clusterId.get(), garbage);
             found.scan(data);
             discovered.complete(found);
         });
@@ -145,7 +146,7 @@ public final class Replicas implements ReplicaLookup {
             for (ReplicaDiscovery.Found each : found.all()) {
                 CompletableFuture<Void> done = new CompletableFuture<>();
                 opened.add(done);
-                services.maintenance(each.directory().path()).execute(() -> openFound(each, done));
+                services.storage().maintenance(each.directory().path()).execute(() -> openFound(each, done));
             }
             CompletableFuture<Void> registered = new CompletableFuture<>();
             opened.add(registered);
@@ -153,7 +154,7 @@ public final class Replicas implements ReplicaLookup {
                 newReplicas.onFound(found);
                 found.unidentified().forEach((gpid, damage) -> {
                     LOG.error("{}: {} is {}: {}", gpid, damage.path(), damage.describe(), damage.message());
-                    services.corruptions().onFound(gpid);
+                    services.storage().corruptions().onFound(gpid);
                     table.putDamaged(gpid, damage);
                 });
                 registered.complete(null);
@@ -172,11 +173,11 @@ public final class Replicas implements ReplicaLookup {
                 done.complete(null);
             });
         } catch (IOException | RuntimeException e) {
-            DamagedReplica damage =
-                    DamagedReplica.failedToOpen(e, found.directory(), found.identity(), services.disks());
+            DamagedReplica damage = DamagedReplica.failedToOpen(
+                    e, found.directory(), found.identity(), services.storage().disks());
             LOG.error("{}: {} is {}", gpid, damage.path(), damage.describe(), e);
             if (damage.mayBeReplaced()) {
-                services.corruptions().onFound(gpid);
+                services.storage().corruptions().onFound(gpid);
             }
             control.execute(() -> {
                 table.putDamaged(gpid, damage);
@@ -249,7 +250,7 @@ public final class Replicas implements ReplicaLookup {
         }
         if (directive.isGiveUp()) {
             newReplicas.onRemoved(gpid, directive.getBallot());
-            services.corruptions().onRemoved(gpid);
+            services.storage().corruptions().onRemoved(gpid);
             if (replica == null) {
                 remover.removeClosed(gpid, directive);
             } else {

@@ -161,7 +161,7 @@ final class GroupDriver {
     }
 
     private void propose(GroupEffect.Propose propose) {
-        Publish publish = MemberDriver.publish(propose.order());
+        Publish publish = Publish.of(propose.order());
         LOG.info("{}: all members have staged load {}; publishing", target.gpid(), publish.loadId());
         target.proposePublish(publish, (decree, error) -> {
             if (error != null) {

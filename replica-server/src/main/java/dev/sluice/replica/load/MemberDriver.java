@@ -20,7 +20,6 @@ import dev.sluice.common.HostPort;
 import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.mutation.Change.Publish;
-import dev.sluice.replica.mutation.MutationCodec;
 import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.GroupLoadReply;
@@ -270,7 +269,7 @@ final class MemberDriver implements ReplicaLoads {
         } else if (effect instanceof MemberEffect.Delete delete) {
             delete(delete.upToLoadId());
         } else if (effect instanceof MemberEffect.Prepare prepare) {
-            prepare(publish(prepare.order()));
+            prepare(Publish.of(prepare.order()));
         } else if (effect instanceof MemberEffect.Flush flush) {
             target.flushSoon(flush.decree());
         } else if (effect instanceof MemberEffect.SetTimer set) {
@@ -308,7 +307,7 @@ final class MemberDriver implements ReplicaLoads {
     }
 
     private void checkGenerationRetained(MemberEffect.CheckGeneration check) {
-        long generation = publish(check.order()).rollbackTo();
+        long generation = Publish.of(check.order()).rollbackTo();
         boolean isKept = target.keepsGeneration(generation);
         onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }
@@ -383,9 +382,5 @@ final class MemberDriver implements ReplicaLoads {
                 task.run();
             }
         });
-    }
-
-    static Publish publish(LoadOrder order) {
-        return new Publish(order.loadId(), MutationCodec.mode(order.mode()), order.epoch(), order.manifestDigest());
     }
 }

@@ -148,7 +148,7 @@ final class PublishStaging {
                 target.loop().schedule(AWAITING_PIN.delayMs(++pinChecks), this::advance);
                 return;
             }
-            Publish publish = MemberDriver.publish(order);
+            Publish publish = Publish.of(order);
             Step next = new Step(this, publish, stagedFiles.apply(publish));
             step = next;
             ended = next.done;

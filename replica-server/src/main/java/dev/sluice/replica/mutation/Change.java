@@ -1,5 +1,6 @@
 package dev.sluice.replica.mutation;
 
+import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,11 @@ public sealed interface Change {
         /** A publish whose time equals its epoch, as in all formats before 7. */
         public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest) {
             this(loadId, mode, epoch, manifestDigest, epoch);
+        }
+
+        /** The publish that the order asks for. */
+        public static Publish of(LoadOrder order) {
+            return new Publish(order.loadId(), MutationCodec.mode(order.mode()), order.epoch(), order.manifestDigest());
         }
 
         /** The same publish as part of a restore. */

@@ -169,7 +169,7 @@ public final class MutationCodec {
     }
 
     /** Returns the load mode for a wire number. Throws {@link IllegalArgumentException} if it is unknown. */
-    public static LoadMode mode(int number) {
+    static LoadMode mode(int number) {
         LoadMode mode = LoadMode.findByValue(number);
         if (mode == null) {
             throw new IllegalArgumentException("load mode " + number + ", expected 0 to 3");

@@ -110,7 +110,8 @@ final class Scans implements AutoCloseable {
         }
     }
 
-    ScanResponse continueScan(Gpid gpid, ReadableRows engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
+    ScanResponse continueScan(
+            Gpid gpid, ReadableRows engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
         Context context = take(contextId);
         ScanResponse response = response(gpid);
         if (context == null) {

@@ -33,6 +33,7 @@ public final class Applier {
     private final EventLoop loop;
     private final Executor publishes;
     private final Listener listener;
+    private final DiskListener disk;
     private final Deque<Item> queue = new ArrayDeque<>();
     private EngineWriter engine;
     private boolean publishing;
@@ -50,11 +51,12 @@ public final class Applier {
     /** Size of the queued mutations; written only on the loop. */
     private volatile long queuedBytes;
 
-    public Applier(EventLoop loop, Executor publishes, EngineWriter engine, Listener listener) {
+    Applier(EventLoop loop, Executor publishes, EngineWriter engine, Listener listener, DiskListener disk) {
         this.loop = loop;
         this.publishes = publishes;
         this.engine = engine;
         this.listener = listener;
+        this.disk = disk;
     }
 
     /** The callbacks that the replica provides. */
@@ -69,14 +71,17 @@ public final class Applier {
         /** Called when an epoch has ended, before any later mutation is applied. */
         void onMarked(long epoch, long decree);
 
+        /** Called when a mutation has failed permanently. No later mutation is applied. */
+        void onApplyFailed(String message);
+    }
+
+    /** The callbacks for disk errors. */
+    interface DiskListener {
         /** Called on a disk error. The mutation is retried once the engine accepts writes again, see {@link #resume}. */
         void onDiskFailed(EngineException failure);
 
         /** True if the failure was caused by a full disk, in which case the mutation is retried indefinitely. */
         boolean isDiskFull(RuntimeException failure);
-
-        /** Called when a mutation has failed permanently. No later mutation is applied. */
-        void onApplyFailed(String message);
     }
 
     /** Whether a publish can be applied. */
@@ -224,7 +229,7 @@ public final class Applier {
             waitForEngine();
         } else if (kind == EngineException.Kind.DISK) {
             pause();
-            listener.onDiskFailed((EngineException) refusal);
+            disk.onDiskFailed((EngineException) refusal);
         } else {
             fail(decree, refusal);
         }
@@ -284,7 +289,7 @@ public final class Applier {
         publishing = false;
         if (failure != null) {
             boolean isBusy = failure instanceof EngineException e && e.kind() == EngineException.Kind.BUSY;
-            if (isBusy || listener.isDiskFull(failure) || ++publishFailures < PUBLISH_FAILURES_MAX) {
+            if (isBusy || disk.isDiskFull(failure) || ++publishFailures < PUBLISH_FAILURES_MAX) {
                 onRefused(decree, failure);
             } else {
                 fail(decree, failure);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Recovers a replica's engine from disk write errors. The engine stays readable meanwhile. Once the disk works again, either a flush
  * succeeds, as after a full disk, or the engine is reopened and catches up from the log.
  */
-public final class EngineRecovery {
+final class EngineRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(EngineRecovery.class);
     /** How long the engine gets to recover by itself before a flush is attempted. */
     private static final long RECOVERS_MS_MAX = 6_000;
@@ -46,33 +46,22 @@ public final class EngineRecovery {
     private long diskRecoveredAtMs = -1;
 
     /** Creates the component; {@code onReadable} is called when the engine becomes unreadable, and when it is readable again. */
-    public EngineRecovery(
-            StorageServices services,
-            Gpid gpid,
-            EventLoop loop,
-            ReplicaDirectory directory,
-            EngineSlot slot,
-            MutationLog log,
-            Applier applier,
-            Flusher flusher,
-            EngineSwap swap,
-            RoleHost replica,
-            Consumer<Boolean> onReadable) {
-        this.services = services;
-        this.gpid = gpid;
-        this.loop = loop;
-        this.directory = directory;
-        this.slot = slot;
-        this.log = log;
-        this.applier = applier;
-        this.flusher = flusher;
-        this.swap = swap;
+    EngineRecovery(ReplicaStorage storage, RoleHost replica, Consumer<Boolean> onReadable) {
+        this.services = storage.services();
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.directory = storage.directory();
+        this.slot = storage.slot();
+        this.log = storage.log();
+        this.applier = storage.applier();
+        this.flusher = storage.flusher();
+        this.swap = storage.swap();
         this.replica = replica;
         this.onReadable = onReadable;
     }
 
     /** Records a disk error. Returns false if already failing, because the engine repeats its error even after the disk has recovered. */
-    public boolean onFailed() {
+    boolean onFailed() {
         if (failing) {
             return false;
         }
@@ -84,7 +73,7 @@ public final class EngineRecovery {
     }
 
     /** Ends the recovery after a successful flush or the installation of another engine. */
-    public void onFlushed() {
+    void onFlushed() {
         if (failing) {
             failing = false;
             resumedAtMs = loop.nowMs();
@@ -92,7 +81,7 @@ public final class EngineRecovery {
         }
     }
 
-    public void onTick() {
+    void onTick() {
         if (!failing || slot.isVacant()) {
             return;
         }
@@ -130,7 +119,7 @@ public final class EngineRecovery {
         return disks.isFull(path, "") || disks.status(disks.of(path)).availableBytes() < flusher.unflushedBytes();
     }
 
-    public boolean isFailing() {
+    boolean isFailing() {
         return failing;
     }
 

@@ -8,26 +8,48 @@ import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.log.MutationLog;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The server-wide services that the storage of a replica needs. */
-public interface StorageServices {
-    ReplicaSettings settings();
+/**
+ * The server-wide services that the storage of a replica needs.
+ *
+ * @param logs opens the log in a directory
+ * @param maintenancePools returns the executor for blocking I/O on a path's disk: opening, flushing, RocksDB checkpoints
+ * @param publishPools returns the executor that prepares and applies publishes on a path's disk
+ * @param endReaders closes a replica's long-lived readers, such as scans, before its engine is closed
+ */
+public record StorageServices(
+        ReplicaSettings settings,
+        FileSystem files,
+        DataDirectories disks,
+        EngineFactory engines,
+        Function<Path, MutationLog> logs,
+        Function<Path, Executor> maintenancePools,
+        Function<Path, Executor> publishPools,
+        CorruptionTracker corruptions,
+        Consumer<Gpid> endReaders) {
+    /** A scan batch, the longest kind of read, takes up to 5 s. */
+    private static final long READERS_MS_MAX = 30_000;
 
-    FileSystem files();
+    private static final long READERS_CHECK_INTERVAL_MS = 100;
 
-    DataDirectories disks();
+    public Executor maintenance(Path path) {
+        return maintenancePools.apply(path);
+    }
 
-    EngineFactory engines();
-
-    /** Opens the log in a directory. */
-    Function<Path, MutationLog> logs();
-
-    CorruptionTracker corruptions();
-
-    /** The executor for blocking work on the disk that holds the path. */
-    Executor maintenance(Path path);
-
-    /** Blocks until no reader uses a closed engine. Returns false on a timeout. */
-    boolean awaitUnused(Gpid gpid, Engine closed) throws InterruptedException;
+    /**
+     * Closes the readers of a closed engine and blocks until it is unused. Until then its background work still uses its files, so no other
+     * engine can be opened there. Returns false if it is still in use after 30 s.
+     */
+    public boolean awaitUnused(Gpid gpid, Engine closed) throws InterruptedException {
+        for (long waitedMs = 0; waitedMs < READERS_MS_MAX; waitedMs += READERS_CHECK_INTERVAL_MS) {
+            // Repeated, because a scan that was in the middle of a batch may have been re-registered since.
+            endReaders.accept(gpid);
+            if (closed.awaitClosed(READERS_CHECK_INTERVAL_MS)) {
+                return true;
+            }
+        }
+        return false;
+    }
 }

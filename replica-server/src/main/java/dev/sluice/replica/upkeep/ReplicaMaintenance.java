@@ -6,7 +6,6 @@ import dev.sluice.replica.checkpoint.PartitionCheckpoint;
 import dev.sluice.replica.compaction.AutomaticCompaction;
 import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
-import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleName;
@@ -14,10 +13,11 @@ import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.CheckpointOrder;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,64 +32,45 @@ public final class ReplicaMaintenance {
     private final Applier applier;
     private final RecentMutations recentMutations;
     private final ReplicaHealth health;
-    private final BooleanSupplier holdsGenerations;
     private final ExpiredRowCleaner expiredRows;
     private final GenerationRetention keptGenerations;
     private final ManualCompaction compaction;
     private final AutomaticCompaction automaticCompaction;
-    private final PartitionCheckpoint save;
+    private final PartitionCheckpoint checkpoint;
     private final Scrub scrub;
     private long damageCheckAtMs;
 
-    /**
-     * Creates the background tasks.
-     *
-     * @param holdsGenerations true while no generation may be dropped
-     * @param onReportChanged called when there is something new to report
-     */
     public ReplicaMaintenance(
             MaintenanceServices services,
-            Gpid gpid,
-            EventLoop loop,
-            Executor maintenance,
-            ReplicaDirectory directory,
-            EngineSlot slot,
-            MutationLog log,
-            Applier applier,
+            AgreedClock clock,
+            ReplicaStorage storage,
             RecentMutations recentMutations,
-            ReplicaHealth health,
-            BooleanSupplier holdsGenerations,
             Runnable onReportChanged) {
-        this.loop = loop;
-        this.damageCheckAtMs = loop.nowMs();
-        this.scrub = new Scrub(services, gpid, loop, directory, slot, log, health);
-        this.slot = slot;
-        this.applier = applier;
+        this.loop = storage.loop();
+        this.slot = storage.slot();
+        this.applier = storage.applier();
+        this.health = storage.health();
         this.recentMutations = recentMutations;
-        this.health = health;
-        this.holdsGenerations = holdsGenerations;
-        MaintenanceProgress progress = new MaintenanceProgress(services.files(), directory.maintenanceProgress());
-        AgreedClock clock = services.agreedClock();
-        this.expiredRows = new ExpiredRowCleaner(
-                gpid,
-                loop,
-                clock,
-                maintenance,
-                slot,
-                applier,
-                progress,
-                services.settings().expiry());
-        this.keptGenerations = new GenerationRetention(
-                gpid, loop, clock, maintenance, progress, services.settings().retention());
-        CompactionSpace space = bytes -> services.disks()
+        this.damageCheckAtMs = loop.nowMs();
+        Gpid gpid = storage.gpid();
+        Executor pool = storage.pool();
+        ReplicaDirectory directory = storage.directory();
+        ReplicaSettings settings = storage.services().settings();
+        MaintenanceProgress progress =
+                new MaintenanceProgress(storage.services().files(), directory.maintenanceProgress());
+        CompactionSpace space = bytes -> storage.services()
+                .disks()
                 .reservations(directory.engine())
                 .reserve(directory.engine(), bytes, 0)
                 .release();
-        this.compaction = new ManualCompaction(
-                gpid, loop, services.compactions(), space, services.settings().compaction(), onReportChanged);
-        this.save = new PartitionCheckpoint(
-                gpid, loop, directory.save(), services.saves(), clock, applier::rowChanges, onReportChanged);
-        this.automaticCompaction = new AutomaticCompaction(gpid, loop, maintenance, services.compactions(), space);
+        this.scrub = new Scrub(services.scrubs(), storage);
+        this.expiredRows = new ExpiredRowCleaner(gpid, loop, clock, pool, slot, applier, progress, settings.expiry());
+        this.keptGenerations = new GenerationRetention(gpid, loop, clock, pool, progress, settings.retention());
+        this.compaction =
+                new ManualCompaction(gpid, loop, services.compactions(), space, settings.compaction(), onReportChanged);
+        this.checkpoint = new PartitionCheckpoint(
+                gpid, loop, directory.save(), services.appCheckpoints(), clock, applier::rowChanges, onReportChanged);
+        this.automaticCompaction = new AutomaticCompaction(gpid, loop, pool, services.compactions(), space);
     }
 
     public ManualCompaction compaction() {
@@ -100,20 +81,21 @@ public final class ReplicaMaintenance {
         return scrub;
     }
 
-    public PartitionCheckpoint save() {
-        return save;
+    public PartitionCheckpoint checkpoint() {
+        return checkpoint;
     }
 
     /** Handles the leader's order for an app checkpoint; null if there is none. */
     public void onCheckpointOrder(RoleName role, @Nullable CheckpointOrder wanted) {
-        save.onOrder(isMember(role) ? wanted : null, recentMutations.prepared());
+        checkpoint.onOrder(isMember(role) ? wanted : null, recentMutations.prepared());
     }
 
-    public void onTick(RoleName role, @Nullable AppDescription app) {
+    /** Starts the work that is due. With {@code holdsGenerations}, no generation is dropped. */
+    public void onTick(RoleName role, @Nullable AppDescription app, boolean holdsGenerations) {
         boolean isPublishing = applier.isPublishing();
         // Work that depends on the app's envs waits for the first directive.
         if (app != null && !slot.isVacant() && !isPublishing) {
-            if (!holdsGenerations.getAsBoolean()) {
+            if (!holdsGenerations) {
                 keptGenerations.onTick(slot.engine(), app.getEnvs());
             }
             boolean mayCompact = isMember(role) && !health.diskRejectsBackgroundWork();
@@ -123,9 +105,9 @@ public final class ReplicaMaintenance {
             }
         }
         if (!isMember(role)) {
-            save.onOrder(null, 0);
+            checkpoint.onOrder(null, 0);
         }
-        save.onTick(
+        checkpoint.onTick(
                 slot.isVacant() ? null : slot.watched(),
                 isPublishing ? -1 : slot.appliedDecree(),
                 recentMutations.prepared());
@@ -147,7 +129,7 @@ public final class ReplicaMaintenance {
     }
 
     public void close() {
-        save.close();
+        checkpoint.close();
         scrub.close();
         expiredRows.close();
     }

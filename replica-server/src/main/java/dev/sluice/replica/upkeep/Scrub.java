@@ -9,8 +9,8 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.replica.storage.ReplicaHealth;
+import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.replica.upkeep.NodeScrubs.State;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -54,23 +54,16 @@ public final class Scrub {
     private long notBeforeMs;
     private long saveAtMs;
 
-    Scrub(
-            MaintenanceServices services,
-            Gpid gpid,
-            EventLoop loop,
-            ReplicaDirectory directory,
-            EngineSlot slot,
-            MutationLog log,
-            ReplicaHealth health) {
-        this.gpid = gpid;
-        this.loop = loop;
-        this.maintenance = services.maintenance(directory.path());
-        this.files = services.files();
-        this.path = directory.scrub();
-        this.node = services.scrubs();
-        this.slot = slot;
-        this.log = log;
-        this.health = health;
+    Scrub(NodeScrubs node, ReplicaStorage storage) {
+        this.gpid = storage.gpid();
+        this.loop = storage.loop();
+        this.maintenance = storage.pool();
+        this.files = storage.services().files();
+        this.path = storage.directory().scrub();
+        this.node = node;
+        this.slot = storage.slot();
+        this.log = storage.log();
+        this.health = storage.health();
         this.openedAtMs = loop.nowMs();
         this.notBeforeMs = openedAtMs;
         this.saveAtMs = openedAtMs;
@@ -181,7 +174,12 @@ public final class Scrub {
 
     private void step() {
         if (pass == null) {
-            pass = new ScrubPass(files, slot.watched(), log, slot.engine().appliedDecree(), startsOver ? 0 : progress.verifiedFile());
+            pass = new ScrubPass(
+                    files,
+                    slot.watched(),
+                    log,
+                    slot.engine().appliedDecree(),
+                    startsOver ? 0 : progress.verifiedFile());
             startsOver = false;
             isDamageRecorded = false;
         }

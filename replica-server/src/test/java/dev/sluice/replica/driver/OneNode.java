@@ -21,6 +21,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.lifecycle.Replicas;
@@ -32,6 +33,8 @@ import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.storage.StorageServices;
+import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
@@ -44,6 +47,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -131,6 +135,8 @@ public final class OneNode implements Replicas.Listener {
         replicas = start(false);
     }
 
+    private final Map<Gpid, LoadTarget> loadTargets = new HashMap<>();
+
     private void receiveHeartbeatReply() {
         BeatReply reply =
                 new BeatReply().setWallMs(time.wallMs() + leaderAheadMs).setLeaderClockConfirmed(true);
@@ -160,22 +166,17 @@ public final class OneNode implements Replicas.Listener {
 
     private Replicas start(boolean mayLackReplicas) {
         InMemoryEngineFactory engines = new InMemoryEngineFactory(files, staged -> List.of());
-        ReplicaServices services = new ReplicaServices(
-                SELF,
-                time.wallMs(),
-                () -> FormatVersions.NEWEST,
-                agreedClock,
+        StorageServices storage = new StorageServices(
+                settings,
                 files,
                 disks,
                 new DamagedReads(engines),
                 directory -> SegmentedMutationLog.open(files, directory, LogOptions.DEFAULT, time::execute),
-                network,
                 path -> task -> maintenance.execute(task),
                 path -> task -> maintenance.execute(task),
-                compactions,
-                ReplicasTest.noSaves(time),
-                new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs),
                 new CorruptionTracker(time),
+                gpid -> onEndReaders.run());
+        LearnServices learning = new LearnServices(
                 new LearnerCheckpointStore(files, time, Throttle.NONE),
                 new CheckpointDownloader(
                         network,
@@ -184,22 +185,43 @@ public final class OneNode implements Replicas.Listener {
                         Throttle.NONE,
                         time,
                         time::execute,
-                        1),
-                host -> new NoLoads() {
-                    @Override
-                    public GroupLoadReply onGroupLoad(GroupOrder order) {
-                        onGroupLoad.run();
-                        return super.onGroupLoad(order);
-                    }
-                },
-                gpid -> onEndReaders.run(),
-                settings);
+                        1));
+        MaintenanceServices background = new MaintenanceServices(
+                compactions,
+                ReplicasTest.noAppCheckpoints(time),
+                new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs));
+        ReplicaServices services = new ReplicaServices(
+                SELF,
+                time.wallMs(),
+                () -> FormatVersions.NEWEST,
+                agreedClock,
+                network,
+                storage,
+                learning,
+                background,
+                this::attachLoads);
+
         Replicas made = new Replicas(
                 services, time, List.of(time), () -> "cluster", mayLackReplicas, GIVEN_UP_MS, DAMAGED_MS, this);
         var opened = made.openAll();
         time.advance(100);
         opened.join();
         return made;
+    }
+
+    private LoadTarget loadTarget(Gpid gpid) {
+        return Objects.requireNonNull(loadTargets.get(gpid));
+    }
+
+    private ReplicaLoads attachLoads(LoadTarget target) {
+        loadTargets.put(target.gpid(), target);
+        return new NoLoads() {
+            @Override
+            public GroupLoadReply onGroupLoad(GroupOrder order) {
+                onGroupLoad.run();
+                return super.onGroupLoad(order);
+            }
+        };
     }
 
     public void sendDirective(
@@ -338,14 +360,14 @@ public final class OneNode implements Replicas.Listener {
     }
 
     public boolean keepsGeneration(Gpid gpid, long id) {
-        return replica(gpid).keepsGeneration(id);
+        return loadTarget(gpid).keepsGeneration(id);
     }
 
     public void failForNodeProblem(Gpid gpid, String message) {
-        replica(gpid).failForNodeProblem(message);
+        loadTarget(gpid).failReplica(message);
     }
 
     public void prepare(Gpid gpid, Prepare prepare, Responder<PrepareReply> responder) {
-        replica(gpid).onPrepare(prepare, responder);
+        replica(gpid).replicator().prepares().onPrepare(prepare, responder);
     }
 }

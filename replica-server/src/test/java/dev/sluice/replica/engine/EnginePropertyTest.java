@@ -200,7 +200,8 @@ final class EnginePropertyTest {
                     flushed = log.size();
                 }
                 case COMPACT -> {
-                    engine.compact(action.rows() == 0 ? EngineCompaction.ANY_LEVEL : action.rows(), action.key() % 2 == 0);
+                    engine.compact(
+                            action.rows() == 0 ? EngineCompaction.ANY_LEVEL : action.rows(), action.key() % 2 == 0);
                     compaction = new CompactionMark(compaction.trigger() + 1, log.size());
                     engine.recordCompaction(compaction);
                     flushed = log.size();

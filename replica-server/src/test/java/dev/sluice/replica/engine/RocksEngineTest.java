@@ -599,7 +599,8 @@ final class RocksEngineTest extends EngineContract {
         engine.publish(1, publish(1), List.of(stage("1", many)));
         engine.publish(2, publish(2), List.of(stage("2", many)));
         List<Path> before = uncheckedTables();
-        CompletableFuture<Void> compaction = CompletableFuture.runAsync(() -> engine.compact(EngineCompaction.ANY_LEVEL, true));
+        CompletableFuture<Void> compaction =
+                CompletableFuture.runAsync(() -> engine.compact(EngineCompaction.ANY_LEVEL, true));
         await().until(() -> !before.containsAll(uncheckedTables()));
         assertThat(compaction).isNotDone();
         return compaction;

@@ -29,6 +29,7 @@ import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.learn.CheckpointDownloader;
+import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.log.LogOptions;
@@ -36,6 +37,8 @@ import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.storage.StorageServices;
+import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
@@ -209,7 +212,7 @@ public final class ReplicasTest {
     }
 
     private Replicas replicas(EngineFactory engines, EventLoop loop, Executor maintenance) {
-        ReplicaServices services = services(files, engines, time, maintenance, host -> new NoLoads() {
+        ReplicaServices services = services(files, engines, time, maintenance, target -> new NoLoads() {
             @Override
             public CompletableFuture<?> ended() {
                 return work;
@@ -233,22 +236,17 @@ public final class ReplicasTest {
     /** The services of a node without a network. */
     static ReplicaServices services(
             FileSystem files, EngineFactory engines, Clock clock, Executor maintenance, ReplicaLoads.Factory loads) {
-        return new ReplicaServices(
-                SELF,
-                1,
-                () -> FormatVersions.NEWEST,
-                confirmed(clock),
+        StorageServices storage = new StorageServices(
+                ReplicaSettings.DEFAULT,
                 files,
                 disks(files),
                 engines,
                 directory -> SegmentedMutationLog.open(files, directory, LogOptions.DEFAULT, Runnable::run),
-                new NoNetwork(),
                 path -> maintenance,
                 path -> maintenance,
-                new CompactionSlots(maintenance, 1),
-                noSaves(clock),
-                new NodeScrubs(clock, 0, 1 << 20, bytes -> 0),
                 new CorruptionTracker(clock),
+                gpid -> {});
+        LearnServices learning = new LearnServices(
                 new LearnerCheckpointStore(files, clock, Throttle.NONE),
                 new CheckpointDownloader(
                         new NoNetwork(),
@@ -257,10 +255,21 @@ public final class ReplicasTest {
                         Throttle.NONE,
                         new VirtualTime(),
                         maintenance,
-                        1),
-                loads,
-                gpid -> {},
-                ReplicaSettings.DEFAULT);
+                        1));
+        MaintenanceServices background = new MaintenanceServices(
+                new CompactionSlots(maintenance, 1),
+                noAppCheckpoints(clock),
+                new NodeScrubs(clock, 0, 1 << 20, bytes -> 0));
+        return new ReplicaServices(
+                SELF,
+                1,
+                () -> FormatVersions.NEWEST,
+                confirmed(clock),
+                new NoNetwork(),
+                storage,
+                learning,
+                background,
+                loads);
     }
 
     /** A clock that the leader has confirmed permanently. */
@@ -272,7 +281,7 @@ public final class ReplicasTest {
     }
 
     /** Checkpoint resources for a node without working block stores. */
-    public static NodeCheckpoints noSaves(Clock clock) {
+    public static NodeCheckpoints noAppCheckpoints(Clock clock) {
         return new NodeCheckpoints(
                 new BlockStores(List.of()),
                 TransferThrottle.unlimited(clock),

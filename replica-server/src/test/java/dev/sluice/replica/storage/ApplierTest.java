@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-final class ApplierTest implements Applier.Listener {
+final class ApplierTest implements Applier.Listener, Applier.DiskListener {
     private static final Publish PUBLISH = new Publish(7, LoadMode.MERGE, 7, "digest");
 
     private final VirtualTime time = new VirtualTime();
@@ -32,7 +32,7 @@ final class ApplierTest implements Applier.Listener {
         Deque<Runnable> maintenance = new ArrayDeque<>();
         Change mebibyte = new Change.Rows(List.of(new Change.RowChange(new byte[] {1}, new byte[1 << 20])));
         try (Engine engine = engines.open(Path.of("/engine"))) {
-            Applier applier = new Applier(time, maintenance::add, engine, this);
+            Applier applier = new Applier(time, maintenance::add, engine, this, this);
             applier.apply(mutation(1, PUBLISH), () -> {});
             long decree = 1;
             while (!applier.isBehind() && decree < 100) {
@@ -57,7 +57,7 @@ final class ApplierTest implements Applier.Listener {
             }
         });
         try (Engine engine = engines.open(Path.of("/engine"))) {
-            Applier applier = new Applier(time, time::execute, engine, this);
+            Applier applier = new Applier(time, time::execute, engine, this, this);
             applier.apply(mutation(1, PUBLISH), () -> {});
             time.advance(10_000);
 

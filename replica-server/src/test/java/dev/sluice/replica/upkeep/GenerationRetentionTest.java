@@ -109,7 +109,9 @@ class GenerationRetentionTest {
         restart(node);
         node.time.advance(10_000);
 
-        assertThat(generations(node)).extracting(EngineStatus.GenerationInfo::id).containsExactly(1L, 4L);
+        assertThat(generations(node))
+                .extracting(EngineStatus.GenerationInfo::id)
+                .containsExactly(1L, 4L);
     }
 
     @Test
@@ -121,7 +123,9 @@ class GenerationRetentionTest {
         publish(node, new Publish(3, LoadMode.REPLACE, 3, "digest"));
 
         node.time.advance(90_000);
-        assertThat(generations(node)).extracting(EngineStatus.GenerationInfo::id).containsExactly(0L, 3L);
+        assertThat(generations(node))
+                .extracting(EngineStatus.GenerationInfo::id)
+                .containsExactly(0L, 3L);
         node.time.advance(20_000);
         assertThat(generations(node)).hasSize(1);
     }

@@ -1,0 +1,259 @@
+package dev.sluice.replica.driver;
+
+import dev.sluice.common.rpc.InternalRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.learn.CheckpointInstaller;
+import dev.sluice.replica.learn.LearnRequester;
+import dev.sluice.replica.learn.LearnResponder;
+import dev.sluice.replica.learn.Lineage;
+import dev.sluice.replica.log.LogException;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.replication.Effect;
+import dev.sluice.replica.replication.PrepareAnswer;
+import dev.sluice.replica.replication.Role;
+import dev.sluice.replica.replication.RoleName;
+import dev.sluice.replica.replication.Write;
+import dev.sluice.replica.rpc.GroupMessages;
+import dev.sluice.replica.rpc.Replies;
+import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.wire.internal.PrepareReply;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Owns a replica's part in replication: the client writes, prepares and learning in progress. It performs the effects of the role, and
+ * feeds their results back as events. Confined to the replica's event loop.
+ */
+final class Replicator implements Effect.Handler {
+    private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
+
+    private final RpcClient rpc;
+    private final ReplicaSettings settings;
+    private final ReplicaStorage storage;
+    private final EventLoop loop;
+    private final Applier applier;
+    private final RoleDriver replica;
+    private final Runnable onReportChanged;
+    private final Lineage lineage;
+    private final ClientWrites writes;
+    private final PendingPrepares prepares;
+    private final LearnResponder learnResponder;
+    private final LearnRequester learnRequester;
+    private volatile boolean diverged;
+
+    /** @param applicableLoadId see {@link LoadDispatcher#applicableLoadId} */
+    Replicator(
+            ReplicaServices services,
+            ReplicaStorage storage,
+            RoleDriver replica,
+            long lineageBrokenAt,
+            LongSupplier applicableLoadId,
+            Runnable onReportChanged) {
+        this.rpc = services.rpc();
+        this.settings = services.storage().settings();
+        this.storage = storage;
+        this.loop = storage.loop();
+        this.applier = storage.applier();
+        this.replica = replica;
+        this.onReportChanged = onReportChanged;
+        this.lineage = new Lineage(replica.recentMutations(), storage.log(), lineageBrokenAt);
+        this.writes = new ClientWrites(loop, replica, services.agreedClock()::writeTimeMs);
+        this.prepares = new PendingPrepares(storage, services.incarnation(), replica);
+        this.learnResponder = new LearnResponder(
+                services.learning().checkpointStore(), storage, replica.recentMutations(), lineage, replica);
+        this.learnRequester = new LearnRequester(
+                rpc,
+                services.learning().downloader(),
+                storage,
+                replica,
+                () -> replica.view().role(),
+                applicableLoadId,
+                new CheckpointInstaller(storage, replica, this::onInstalled),
+                lineage,
+                this::onDiverged);
+    }
+
+    Lineage lineage() {
+        return lineage;
+    }
+
+    ClientWrites writes() {
+        return writes;
+    }
+
+    PendingPrepares prepares() {
+        return prepares;
+    }
+
+    LearnResponder learnResponder() {
+        return learnResponder;
+    }
+
+    /** True for a learner whose history conflicts with its primary's; thread-safe. */
+    boolean hasDiverged() {
+        return diverged && replica.view().role() == RoleName.LEARNER;
+    }
+
+    /** Like a corrupt replica, one whose history conflicts with the primary's is moved aside and learns from a checkpoint. */
+    private void onDiverged(String message) {
+        LOG.error(
+                "{}: {}; moving the replica's data aside and rebuilding it from a RocksDB checkpoint",
+                storage.gpid(),
+                message);
+        storage.services().corruptions().onFound(storage.gpid());
+        diverged = true;
+    }
+
+    private void onInstalled(Engine installed) {
+        lineage.onInstalled();
+        prepares.refuse();
+        storage.onInstalled(installed);
+    }
+
+    /** Called when the replica has become primary or secondary. */
+    void onMember() {
+        diverged = false;
+        learnRequester.onMember();
+        if (replica.role().name() == RoleName.SECONDARY
+                && storage.health().engineDamage().isEmpty()) {
+            storage.services().corruptions().onIntact(storage.gpid());
+        }
+    }
+
+    void close() {
+        writes.close();
+        learnResponder.close();
+        prepares.refuse();
+    }
+
+    @Override
+    public void append(Effect.Append effect) {
+        effect.mutations().forEach(storage.flusher()::onAppended);
+        try {
+            storage.log()
+                    .append(effect.mutations(), effect.fsync() || settings.logFsync(), new MutationLog.Completion() {
+                        @Override
+                        public void onWritten() {
+                            loop.execute(() -> onLogWritten(effect.sequence()));
+                        }
+
+                        @Override
+                        public void onFailed(LogException error) {
+                            loop.execute(
+                                    () -> replica.fail("the mutation log cannot be written: " + error.getMessage()));
+                        }
+                    });
+        } catch (LogException e) {
+            loop.execute(() -> replica.fail("the mutation log cannot be written: " + e.getMessage()));
+        }
+    }
+
+    private void onLogWritten(long sequence) {
+        if (!replica.isClosed()) {
+            replica.perform(replica.role().onLogWritten(sequence, loop.nowMs()));
+        }
+    }
+
+    @Override
+    public void commit(Effect.Commit effect) {
+        long decree = effect.mutation().decree();
+        applier.apply(effect.mutation(), () -> effect.tokens().forEach(token -> writes.committed(token, decree)));
+    }
+
+    @Override
+    public void evaluate(Effect.Evaluate effect) {
+        evaluate(replica.role(), effect.writes());
+    }
+
+    private void evaluate(Role requester, List<Write> round) {
+        // Wait until all committed mutations are applied, and defer so that the current step's other effects run first.
+        applier.runAfterQueued(() -> loop.execute(() -> {
+            if (storage.slot().isVacant()) {
+                evaluate(requester, round);
+            } else {
+                writes.evaluate(requester, round, storage.slot().watched());
+            }
+        }));
+    }
+
+    @Override
+    public void refuse(Effect.Refuse effect) {
+        writes.refuse(effect.token(), effect.error());
+    }
+
+    @Override
+    public void send(Effect.Send effect) {
+        long messageId = effect.prepare().messageId();
+        int timeoutMs = (int) settings.limits().prepareTimeoutMs();
+        CompletableFuture<PrepareReply> answered = rpc.call(
+                effect.to(),
+                InternalRpcs.PREPARE,
+                RequestHeader.toPartition(storage.gpid(), timeoutMs, 0),
+                GroupMessages.request(storage.gpid(), effect.prepare()));
+        Replies.handleOnLoop(answered, loop, (reply, lost) -> {
+            if (!replica.isClosed()) {
+                PrepareAnswer answer =
+                        reply == null ? PrepareAnswer.lost(messageId) : GroupMessages.answer(messageId, reply);
+                replica.perform(replica.role().onPrepareAnswer(effect.to(), answer, loop.nowMs()));
+            }
+        });
+    }
+
+    @Override
+    public void readLog(Effect.ReadLog effect) {
+        learnResponder.readLog(effect);
+    }
+
+    @Override
+    public void answer(Effect.Answer effect) {
+        prepares.answer(effect);
+    }
+
+    @Override
+    public void sendCatchUp(Effect.SendCatchUp effect) {
+        learnResponder.serveLearner(effect);
+    }
+
+    @Override
+    public void requestCatchUp(Effect.RequestCatchUp effect) {
+        if (!applier.hasBacklog()) {
+            learnRequester.sendRequest(effect);
+        } else {
+            // Wait until the last batch is applied. Otherwise a stalled engine would let the whole log pile up on the
+            // heap.
+            applier.runAfterQueued(() -> learnRequester.sendRequest(effect));
+        }
+    }
+
+    @Override
+    public void serve(Effect.Serve effect) {
+        Role server = replica.role();
+        applier.runAfterQueued(() -> {
+            if (replica.role() == server && server.status().serving()) {
+                replica.serve();
+            }
+        });
+    }
+
+    @Override
+    public void report(Effect.Report effect) {
+        onReportChanged.run();
+    }
+
+    @Override
+    public void wake(Effect.Wake effect) {
+        loop.schedule(effect.delayMs(), () -> {
+            if (!replica.isClosed()) {
+                replica.perform(replica.role().onTick(loop.nowMs()));
+            }
+        });
+    }
+}
