@@ -1,12 +1,14 @@
 package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.Export;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.GenerationExports;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import java.time.Instant;
+import java.util.Objects;
 
 /** Compares the export of a replace with the data that its app serves. */
 final class ExportComparison {
@@ -16,7 +18,7 @@ final class ExportComparison {
         GenerationExports served = state.loadHistoryOf(app.id()).servedExports();
         Export base = served.base();
         Instant asOf = Instant.ofEpochMilli(export.asOfMs());
-        if (ifNewer && base != null && base.asOfMs() == export.asOfMs() && !hasExpired(base, nowMs)) {
+        if (ifNewer && base != null && base.asOfMs() == export.asOfMs() && !hasExpired(state, app, base, nowMs)) {
             if (!base.content().isEmpty() && base.content().equals(export.content())) {
                 return new ExportVerdict(
                         ExportOrder.SERVED,
@@ -40,7 +42,15 @@ final class ExportComparison {
                         + (ifNewer ? "to load it anyway, omit --if-newer" : "--if-newer refuses such a load"));
     }
 
-    private static boolean hasExpired(Export export, long nowMs) {
-        return export.expiresAtMs() != 0 && export.expiresAtMs() <= nowMs;
+    /** Only the count of live rows covers finished sets, layers and deletes, but a merge raises it. */
+    private static boolean hasExpired(MetaState state, App app, Export export, long nowMs) {
+        long now = Integer.toUnsignedLong(StoredValue.expiryNow(nowMs));
+        return (export.expiresAtMs() != 0 && export.expiresAtMs() <= nowMs)
+                || state.loads()
+                        .sizesOf(app.id())
+                        .baseline()
+                        .filter(size -> !Objects.equals(size.rows(), 0L)
+                                && Objects.equals(size.liveAt(now).rows(), 0L))
+                        .isPresent();
     }
 }

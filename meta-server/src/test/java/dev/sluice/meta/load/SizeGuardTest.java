@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.AppPhase;
@@ -19,6 +20,7 @@ import dev.sluice.meta.state.AppRecord;
 import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.LoadRecord;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PublishBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
@@ -95,6 +97,17 @@ final class SizeGuardTest extends LoadLeaderFixture {
 
         assertThat(forecast(9)).contains("of the 20 rows that the app's primaries estimate");
         assertThat(forecast(10)).doesNotContain("size guard");
+    }
+
+    @Test
+    void aSetWhoseRowsHaveAllExpiredIsNoLongerServed() throws Exception {
+        replay(new AppRecord.AppEnvsChanged(1, new TreeMap<>(Map.of(KeepWrites.ENV, "3600")), List.of()));
+        StartBulkLoadRequest request = replace().setAsOfMs(1).setExportCheck(new ExportCheck(true, "monday", 0));
+        stageExpiring(request, 100, 0);
+        endPublishedLoad();
+        long servedId = load().loadId();
+
+        assertThat(send(request).getLoadId()).isGreaterThan(servedId);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.rows.DeletionMark;
+import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.util.Arrays;
@@ -43,7 +44,10 @@ public record KeepRule(
     }
 
     private static boolean isResultOf(byte @Nullable [] written, byte @Nullable [] row) {
-        return Arrays.equals(written, row)
-                || (written != null && Arrays.equals(Arrays.copyOf(written, StoredValue.HEADER_BYTES), row));
+        if (written == null) {
+            // A load that repeats a client's delete does not undo it.
+            return row == null || Tombstone.matches(row);
+        }
+        return Arrays.equals(written, row) || Arrays.equals(Arrays.copyOf(written, StoredValue.HEADER_BYTES), row);
     }
 }

@@ -14,7 +14,7 @@ final class BlockEntries {
         int length = block.remaining();
         int end = block.position() + length;
         require(length > 2 * Integer.BYTES, "a block is empty");
-        int restarts = ByteSource.intAt(bytes, end - Integer.BYTES);
+        int restarts = ByteSource.intAt(bytes, end - Integer.BYTES) & ~TableFormat.HAS_UNIFORM_KEYS;
         long behindEntries = Integer.BYTES;
         if ((restarts & TableFormat.HAS_BUCKETS) != 0 && length <= TableFormat.BLOCK_WITH_BUCKETS_BYTES_MAX) {
             restarts &= ~TableFormat.HAS_BUCKETS;

@@ -22,6 +22,9 @@ final class TableFormat {
     /** Set in the restart count, which is the last four bytes of a block, if a hash index precedes it. */
     static final int HAS_BUCKETS = 1 << 31;
 
+    /** Set in the restart count as a hint for searches. It does not change the layout. */
+    static final int HAS_UNIFORM_KEYS = 1 << 29;
+
     /** In a larger block, the last four bytes are a plain count without that flag. */
     static final int BLOCK_WITH_BUCKETS_BYTES_MAX = 1 << 16;
 

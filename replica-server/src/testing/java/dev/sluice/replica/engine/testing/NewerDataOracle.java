@@ -72,17 +72,16 @@ public final class NewerDataOracle<V> {
         set.forEach((key, value) -> {
             Write<V> last = current.written.get(key);
             if (last == null || last.time() < asOf) {
-                mergeRow(key, value);
+                load(current, key, value, Origin.MERGE);
             }
         });
     }
 
-    /** A row that is the client's own write, as in an app checkpoint, does not overwrite that write. */
-    private void mergeRow(String key, @Nullable V value) {
-        Write<V> last = current.written.get(key);
-        boolean isTheWrite =
-                last != null && value != null && value.equals(last.change().value());
-        current.apply(last != null && isTheWrite ? last.change() : new Change<>(++changes, key, value, Origin.MERGE));
+    /** A row or delete that only repeats the client's write, as an app checkpoint does, does not undo that write. */
+    private void load(Generation<V> into, String key, @Nullable V value, Origin origin) {
+        Write<V> last = into.written.get(key);
+        boolean repeats = last != null && Objects.equals(value, last.change().value());
+        into.apply(last != null && repeats ? last.change() : new Change<>(++changes, key, value, origin));
     }
 
     /** Rows and deletes take precedence over the set, but expired rows do not. */
@@ -90,7 +89,7 @@ public final class NewerDataOracle<V> {
         set.forEach((key, value) -> {
             Change<V> existing = current.visible.get(key);
             if (existing == null || (existing.value() != null && hasExpired.test(existing.value()))) {
-                mergeRow(key, value);
+                load(current, key, value, Origin.MERGE);
             }
         });
     }
@@ -99,13 +98,12 @@ public final class NewerDataOracle<V> {
     public void replace(long generation, Map<String, ? extends @Nullable V> set, long asOf) {
         Generation<V> next = new Generation<>();
         next.received.addAll(current.received);
-        set.forEach((key, value) -> next.apply(new Change<>(++changes, key, value, Origin.REPLACE)));
-        current.written.forEach((key, write) -> {
-            if (write.time() >= asOf) {
-                next.written.put(key, write);
-                if (write.change().equals(current.visible.get(key))) {
-                    next.apply(write.change());
-                }
+        next.written.putAll(current.written);
+        next.written.values().removeIf(write -> write.time() < asOf);
+        set.forEach((key, value) -> load(next, key, value, Origin.REPLACE));
+        next.written.forEach((key, write) -> {
+            if (write.change().equals(current.visible.get(key))) {
+                next.apply(write.change());
             }
         });
         generations.put(generation, next);
