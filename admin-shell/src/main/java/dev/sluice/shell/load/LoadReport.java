@@ -56,7 +56,10 @@ record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app
             String lost = StandardOutput.FAILURE + ". The result: " + result.message();
             throw result.loadId() == 0
                     ? new LoadFailure(LoadFailure.Kind.BAD_INPUT, lost)
-                    : new LoadFailure(LoadFailure.Kind.UNFINISHED, lost + ". Run the same command again to print it");
+                    : new LoadFailure(
+                            LoadFailure.Kind.UNFINISHED,
+                            lost
+                                    + ". The same command prints it again, but loads again after another load or a rollback");
         }
     }
 

@@ -29,7 +29,7 @@ final class ExportComparison {
                     ExportOrder.SAME_TIME,
                     "app '" + app.name() + "' serves an export with the same as-of time " + asOf + ", but with "
                             + (base.content().isEmpty() ? "unknown" : "different")
-                            + " content: to load a corrected export, roll back first or omit --if-newer");
+                            + " content: to load a corrected export, omit --if-newer");
         }
         long newestMs = served.newestMs(nowMs);
         if (export.asOfMs() >= newestMs) {

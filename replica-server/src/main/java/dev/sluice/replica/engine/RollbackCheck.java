@@ -27,6 +27,7 @@ public record RollbackCheck(
         long mergedRows = 0;
         long fromMs = NOTHING_TO_KEEP;
         boolean isAmbiguous = false;
+        boolean skipsWrites = false;
         for (Period each : periods.periods()) {
             boolean hasChanges =
                     each.writes() + each.mergedRows() > 0 || each.isOpen() || each.startMs() < periods.exactSinceMs();
@@ -40,6 +41,9 @@ public record RollbackCheck(
             } else if (!each.isLackedBy(target)) {
                 // The history has the newer write of a key, but the rollback would have to put the older one over it.
                 isAmbiguous |= hasChanges && fromMs != NOTHING_TO_KEEP;
+            } else if (!each.isLackedBy(current)) {
+                // The current set may hold the results of these writes, but they are no longer visible as writes.
+                skipsWrites |= each.writes() > 0;
             }
         }
         WriteHistory history = engine.history();
@@ -50,6 +54,8 @@ public record RollbackCheck(
             refusal = KeepWrites.NOT_RECORDED;
         } else if (!history.reaches(fromMs)) {
             refusal = KeepWrites.describeShortHistory(KeepWrites.SINCE_REPLACED, history.sinceMs());
+        } else if (skipsWrites) {
+            refusal = KeepWrites.describeSuperseded(target);
         } else if (isAmbiguous) {
             refusal = KeepWrites.describeDiverged(target);
         }

@@ -179,6 +179,20 @@ final class WriteHistoryTest {
     }
 
     @Test
+    void aRollbackDoesNotSkipTheWritesThatALaterExportHolds() {
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.load(LoadMode.REPLACE, 0);
+            partition.write(put("a", "written"));
+            partition.load(LoadMode.REPLACE, partition.timeMs + 1, put("a", "exported"));
+            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("one generation at a time");
+
+            partition.rollBack(1);
+            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).isNull();
+        }
+    }
+
+    @Test
     void thePeriodsDoNotGrowWithLoadsAndRollbacksBeyondTheHistory() {
         try (Partition partition = new Partition()) {
             partition.isUpgraded = true;

@@ -30,6 +30,13 @@ public final class KeepWrites {
 
     private KeepWrites() {}
 
+    /** Why a rollback across several generations cannot keep writes. */
+    public static String describeSuperseded(long target) {
+        return "generation " + target
+                + " lacks writes that a later replace has superseded: roll back one generation at a"
+                + " time with --keep-writes and -g, or roll back with --hide-writes";
+    }
+
     /** Why a rollback cannot keep writes although the history reaches back far enough. */
     public static String describeDiverged(long target) {
         return "the write history cannot tell which writes generation " + target + " needs, because that generation"
