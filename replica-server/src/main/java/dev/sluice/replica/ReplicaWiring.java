@@ -60,10 +60,10 @@ import org.jspecify.annotations.Nullable;
  * @param lease the time until which the replicas may serve
  * @param agreedClock the wall clock checked against the meta leader's
  * @param stream the node stream; started by the caller once the replicas are open and the handlers are reachable
- * @param closeBehind closes everything except the stream
+ * @param closeAllButStream closes everything except the stream
  */
 public record ReplicaWiring(
-        Replicas replicas, Lease lease, AgreedClock agreedClock, NodeStream stream, Runnable closeBehind)
+        Replicas replicas, Lease lease, AgreedClock agreedClock, NodeStream stream, Runnable closeAllButStream)
         implements AutoCloseable {
     private static final long HOUSEKEEPING_MS = 5_000;
     private static final long DISKS_MS = 1_000;
@@ -276,6 +276,6 @@ public record ReplicaWiring(
     /** Ends scans, flushes and closes the replicas, and cancels waiting transfers. Close the stream first. Blocks. */
     @Override
     public void close() {
-        closeBehind.run();
+        closeAllButStream.run();
     }
 }

@@ -81,17 +81,17 @@ public final class ReplicaCommands {
         if (ids.isEmpty() != arguments.isEmpty() || !ids.stream().allMatch(ReplicaCommands::isId)) {
             return "invalid arguments";
         }
-        Map<Gpid, CompletableFuture<Optional<String>>> asked = new TreeMap<>();
+        Map<Gpid, CompletableFuture<Optional<String>>> answers = new TreeMap<>();
         for (Replica replica : replicas.all()) {
             Gpid gpid = replica.gpid();
             if (ids.isEmpty() || ids.contains(gpid.toString()) || ids.contains(Integer.toString(gpid.appId()))) {
-                asked.put(
+                answers.put(
                         gpid,
                         runOnEventLoop(replica, query).completeOnTimeout(SILENT, ANSWER_MS_MAX, TimeUnit.MILLISECONDS));
             }
         }
         Map<Gpid, String> lines = new TreeMap<>();
-        asked.forEach((gpid, answer) -> answer.join().ifPresent(text -> lines.put(gpid, text)));
+        answers.forEach((gpid, answer) -> answer.join().ifPresent(text -> lines.put(gpid, text)));
         int processed = lines.size();
         ids.stream()
                 .filter(id -> id.matches(PARTITION))

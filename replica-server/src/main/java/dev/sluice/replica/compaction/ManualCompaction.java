@@ -92,7 +92,7 @@ public final class ManualCompaction {
             wanted = CompactionEnvs.of(envs);
         }
         CompactionMark last = engine.lastCompaction();
-        boolean isNews = !last.equals(view.last());
+        boolean hasChanged = !last.equals(view.last());
         CompactionOrder order = order(last);
         if (order == null) {
             updateView(last, 0, 0);
@@ -101,7 +101,7 @@ public final class ManualCompaction {
             running = mayBegin && hasMinIntervalElapsed(last) && begin(engine, order, wanted.onceTrigger());
             updateView(last, queuedAtMs, running ? loop.wallMs() : 0);
         }
-        if (isNews) {
+        if (hasChanged) {
             onFinished.run();
         }
     }

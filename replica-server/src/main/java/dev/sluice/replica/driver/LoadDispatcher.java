@@ -88,9 +88,9 @@ final class LoadDispatcher {
                     role.name() == RoleName.SECONDARY && loads.postponeForSwitch(storage.applier()::applyQueued);
             return isPostponed ? Applier.Readiness.WAIT : Applier.Readiness.READY;
         }
-        boolean alone = role.name() == RoleName.PRIMARY
+        boolean isOnlyMember = role.name() == RoleName.PRIMARY
                 && role.configuration().secondaries().isEmpty();
-        return alone ? Applier.Readiness.WAIT : Applier.Readiness.IMPOSSIBLE;
+        return isOnlyMember ? Applier.Readiness.WAIT : Applier.Readiness.IMPOSSIBLE;
     }
 
     void onPublished(Publish publish, long decree) {

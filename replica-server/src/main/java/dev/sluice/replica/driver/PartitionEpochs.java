@@ -73,14 +73,14 @@ public final class PartitionEpochs {
         if (replica.isClosed() || !isPrimary() || slot.isVacant()) {
             return;
         }
-        long onItsWay = recentMutations.newestEpochAfter(slot.appliedDecree());
+        long unappliedEpoch = recentMutations.newestEpochAfter(slot.appliedDecree());
         if (order.getWanted() == 0 || isProposed) {
             return;
         }
-        if (Math.max(slot.epoch(), onItsWay) < order.getWanted()) {
+        if (Math.max(slot.epoch(), unappliedEpoch) < order.getWanted()) {
             isProposed = true;
             writes.mark(new EpochMark(order.getWanted()), (decree, error) -> isProposed = false);
-        } else if (onItsWay == 0) {
+        } else if (unappliedEpoch == 0) {
             onEnded.accept(slot.epoch()); // the earlier report was lost
         }
     }

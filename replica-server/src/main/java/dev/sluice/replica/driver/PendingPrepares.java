@@ -2,14 +2,11 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.Responder;
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.PrepareAnswer;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
-import dev.sluice.replica.storage.Applier;
-import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.PrepareReply;
 import java.util.HashMap;
@@ -17,18 +14,14 @@ import java.util.Map;
 
 /** Tracks the received prepares that still await a reply. Confined to the replica's event loop. */
 final class PendingPrepares {
-    private final EventLoop loop;
-    private final Applier applier;
-    private final ReplicaHealth health;
+    private final ReplicaStorage storage;
     private final long incarnation;
     private final RoleHost replica;
     private final Map<Long, Responder<PrepareReply>> unanswered = new HashMap<>();
     private long lastToken;
 
     PendingPrepares(ReplicaStorage storage, long incarnation, RoleHost replica) {
-        this.loop = storage.loop();
-        this.applier = storage.applier();
-        this.health = storage.health();
+        this.storage = storage;
         this.incarnation = incarnation;
         this.replica = replica;
     }
@@ -41,7 +34,8 @@ final class PendingPrepares {
         long token = ++lastToken;
         unanswered.put(token, responder);
         try {
-            replica.perform(replica.role().onPrepare(token, prepare, loop.nowMs()));
+            replica.perform(
+                    replica.role().onPrepare(token, prepare, storage.loop().nowMs()));
         } catch (RuntimeException | Error e) {
             unanswered.remove(token); // the caller sends the error reply
             throw e;
@@ -49,9 +43,9 @@ final class PendingPrepares {
     }
 
     void answer(Effect.Answer effect) {
-        if (applier.isBehind() && effect.answer().outcome() == PrepareAnswer.Outcome.OK) {
+        if (storage.applier().isBehind() && effect.answer().outcome() == PrepareAnswer.Outcome.OK) {
             // Backpressure: delay the reply so that the primary sends no faster than this replica applies.
-            applier.runAfterQueued(() -> answerNow(effect));
+            storage.applier().runAfterQueued(() -> answerNow(effect));
         } else {
             answerNow(effect);
         }
@@ -62,12 +56,13 @@ final class PendingPrepares {
         if (responder == null) {
             return;
         }
-        if (health.isDiskFailing()) {
+        if (storage.health().isDiskFailing()) {
             // Appear unreachable, so that the group continues without this replica. Otherwise it would block writes
             // forever.
             responder.fail(ErrorCode.ERR_DISK_INSUFFICIENT);
         } else {
-            responder.reply(GroupMessages.reply(effect.answer(), health.isNearlyFull(), incarnation));
+            responder.reply(
+                    GroupMessages.reply(effect.answer(), storage.health().isNearlyFull(), incarnation));
         }
     }
 

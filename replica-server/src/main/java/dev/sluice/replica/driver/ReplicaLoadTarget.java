@@ -30,11 +30,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out the requests of the load code with the replica's storage, role and network. It never calls the load code. */
+/** Carries out the requests of the load code with the replica's storage, role and network. It holds no reference to the load code. */
 record ReplicaLoadTarget(
         ReplicaServices services,
         ReplicaStorage storage,
-        RoleDriver role,
+        RoleDriver roleDriver,
         ClientWrites writes,
         HistoryKeeper historyKeeper,
         ReplicaMaintenance maintenance,
@@ -70,7 +70,7 @@ record ReplicaLoadTarget(
 
     @Override
     public ReplicaView view() {
-        return role.view();
+        return roleDriver.view();
     }
 
     @Override
@@ -98,7 +98,7 @@ record ReplicaLoadTarget(
 
     @Override
     public boolean awaitsPublish(long loadId) {
-        return role.recentMutations().mayPublishAfter(appliedDecree(), loadId);
+        return roleDriver.recentMutations().mayPublishAfter(appliedDecree(), loadId);
     }
 
     @Override
@@ -151,7 +151,7 @@ record ReplicaLoadTarget(
 
     /** The env alone does not decide: it is removed only some time after the restore, when the next load may have begun. */
     private boolean isRestore() {
-        var app = role.app();
+        var app = roleDriver.app();
         return publishedLoadId() == 0 && app != null && RestoreEnvs.isInProgress(app.getEnvs());
     }
 
@@ -196,10 +196,10 @@ record ReplicaLoadTarget(
     @Override
     public void sendProgress(
             LoadProgressRequest progress, BiConsumer<@Nullable LoadProgressReply, @Nullable Throwable> done) {
-        HostPort primary = role.role().configuration().primary();
+        HostPort primary = roleDriver.role().configuration().primary();
         if (primary == null) {
-            RpcException nobody = new RpcException(ErrorCode.ERR_INVALID_STATE, gpid() + " has no primary");
-            loop().execute(() -> done.accept(null, nobody));
+            RpcException noPrimary = new RpcException(ErrorCode.ERR_INVALID_STATE, gpid() + " has no primary");
+            loop().execute(() -> done.accept(null, noPrimary));
             return;
         }
         Replies.handleOnLoop(

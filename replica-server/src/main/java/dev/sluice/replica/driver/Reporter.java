@@ -1,9 +1,7 @@
 package dev.sluice.replica.driver;
 
 import dev.sluice.common.Ballot;
-import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.epoch.StoredEpochs;
 import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.LogException;
@@ -12,7 +10,6 @@ import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Status;
 import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.ReplicaMetadataWriter;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.ReplicaOnDisk;
@@ -25,12 +22,10 @@ import org.slf4j.LoggerFactory;
 public final class Reporter {
     private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
 
-    private final Gpid gpid;
-    private final EventLoop loop;
+    private final ReplicaStorage storage;
     private final RecentMutations recentMutations;
     private final Lineage lineage;
     private final EngineSlot slot;
-    private final ReplicaMetadataWriter metadata;
     private final ReplicaLoads loads;
     private final ReplicaMaintenance maintenance;
     private final StoredEpochs storedEpochs;
@@ -46,10 +41,8 @@ public final class Reporter {
             ReplicaMaintenance maintenance,
             StoredEpochs storedEpochs,
             Consumer<ReplicaReport> onReport) {
-        this.gpid = storage.gpid();
-        this.loop = storage.loop();
+        this.storage = storage;
         this.slot = storage.slot();
-        this.metadata = storage.metadata();
         this.recentMutations = replica.recentMutations();
         this.replica = replica;
         this.lineage = lineage;
@@ -66,7 +59,7 @@ public final class Reporter {
         }
         isQueued = true;
         if (!loads.postponeForSwitch(this::send)) {
-            loop.execute(this::send);
+            storage.loop().execute(this::send);
         }
     }
 
@@ -81,7 +74,7 @@ public final class Reporter {
     public ReplicaReport report() {
         Status status = replica.role().status();
         ReplicaReport report = Reports.of(status)
-                .setGpid(Wire.gpid(gpid))
+                .setGpid(Wire.gpid(storage.gpid()))
                 .setBallot(replica.role().configuration().ballot().number())
                 .setLastCommittedDecree(recentMutations.committed())
                 .setLastPreparedDecree(recentMutations.prepared())
@@ -119,20 +112,20 @@ public final class Reporter {
     /** The highest known ballot, including the one persisted before a restart. */
     public Ballot ballot() {
         Ballot configured = replica.role().configuration().ballot();
-        Ballot persisted = metadata.identity().ballot();
+        Ballot persisted = storage.metadata().identity().ballot();
         return configured.isOlderThan(persisted) ? persisted : configured;
     }
 
     /** Describes the replica for the node's registration. */
     public ReplicaOnDisk onDisk() {
         return new ReplicaOnDisk(
-                        Wire.gpid(gpid),
+                        Wire.gpid(storage.gpid()),
                         ballot().number(),
                         recentMutations.committed(),
                         recentMutations.prepared(),
                         slot.durableDecree())
                 .setFailed(replica.role().name() == RoleName.ERROR)
-                .setApp(metadata.identity().app())
+                .setApp(storage.metadata().identity().app())
                 .setLastPreparedBallot(lastPreparedBallot());
     }
 
@@ -141,7 +134,7 @@ public final class Reporter {
         try {
             return lineage.ballotAt(recentMutations.prepared());
         } catch (LogException e) {
-            LOG.warn("{}: cannot read the end of the mutation log", gpid, e);
+            LOG.warn("{}: cannot read the end of the mutation log", storage.gpid(), e);
             return Lineage.UNKNOWN;
         }
     }

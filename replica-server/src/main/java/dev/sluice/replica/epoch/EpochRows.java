@@ -98,8 +98,8 @@ public final class EpochRows {
     /** Covers the request too: a start key corrupted in transit would skip rows. */
     private static long checksum(EpochRowsRequest request, List<RowChange> batch) {
         CRC32C crc = new CRC32C();
-        String asked = Wire.gpid(request.getGpid()) + " " + request.getEpoch() + " " + request.getFromKey().length;
-        crc.update(asked.getBytes(StandardCharsets.UTF_8));
+        String requestKey = Wire.gpid(request.getGpid()) + " " + request.getEpoch() + " " + request.getFromKey().length;
+        crc.update(requestKey.getBytes(StandardCharsets.UTF_8));
         crc.update(request.getFromKey());
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);
         for (RowChange row : batch) {

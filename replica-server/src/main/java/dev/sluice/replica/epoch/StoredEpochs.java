@@ -1,12 +1,9 @@
 package dev.sluice.replica.epoch;
 
-import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.KeptEpochEnv;
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.replication.RoleHost;
-import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.KeptEpochReport;
 import java.io.IOException;
@@ -34,10 +31,8 @@ public final class StoredEpochs {
     private static final long LIST_RETRY_MS = 10_000;
 
     private final StoredEpochServices services;
-    private final Gpid gpid;
+    private final ReplicaStorage storage;
     private final Path directory;
-    private final EventLoop loop;
-    private final EngineSlot slot;
     private final RoleHost replica;
     private final Runnable onReportChanged;
     private final Map<Long, EpochCopy> copies = new ConcurrentSkipListMap<>();
@@ -54,9 +49,7 @@ public final class StoredEpochs {
             StoredEpochServices services, ReplicaStorage storage, RoleHost replica, Runnable onReportChanged) {
         this.services = services;
         this.directory = storage.directory().epochs();
-        this.gpid = storage.gpid();
-        this.loop = storage.loop();
-        this.slot = storage.slot();
+        this.storage = storage;
         this.replica = replica;
         this.onReportChanged = onReportChanged;
     }
@@ -125,13 +118,13 @@ public final class StoredEpochs {
                 epoch,
                 absent -> new EpochCopy(
                         services,
-                        gpid,
+                        storage.gpid(),
                         epoch,
                         directory.resolve(Long.toString(epoch)),
-                        loop,
-                        slot,
+                        storage.loop(),
+                        storage.slot(),
                         this::peers,
-                        this::noteChanges));
+                        this::updateReports));
     }
 
     private void advance() {
@@ -143,16 +136,17 @@ public final class StoredEpochs {
             copy.setKept(epochs.contains(epoch));
             copy.advance();
         });
-        noteChanges();
+        updateReports();
         copies.values().removeIf(EpochCopy::isGone);
     }
 
-    private void noteChanges() {
+    private void updateReports() {
         if (copies.isEmpty()) {
             return;
         }
         Set<Long> epochs = kept == null ? Set.of() : kept;
-        slot.epochs()
+        storage.slot()
+                .epochs()
                 .onKept(
                         epochs,
                         epochs.stream().filter(epoch -> find(epoch) != null).collect(Collectors.toSet()));
@@ -189,14 +183,14 @@ public final class StoredEpochs {
                         .filter(name -> name.matches("\\d{1,18}"))
                         .map(Long::parseLong)
                         .toList();
-                loop.execute(() -> {
+                storage.loop().execute(() -> {
                     if (!closed) {
                         found.forEach(this::track);
                     }
                 });
             } catch (IOException e) {
-                LOG.warn("{}: cannot list {}", gpid, directory, e);
-                loop.execute(() -> loop.schedule(LIST_RETRY_MS, this::findLeftovers));
+                LOG.warn("{}: cannot list {}", storage.gpid(), directory, e);
+                storage.loop().execute(() -> storage.loop().schedule(LIST_RETRY_MS, this::findLeftovers));
             }
         });
     }

@@ -270,24 +270,24 @@ final class CheckpointDownload {
     }
 
     private void written(long more) {
-        DiskSpaceReservations.Claim mine = claim;
-        if (mine != null) {
-            mine.written(more);
+        DiskSpaceReservations.Claim held = claim;
+        if (held != null) {
+            held.written(more);
         }
     }
 
     private void deleted(long again) {
-        DiskSpaceReservations.Claim mine = claim;
-        if (mine != null) {
-            mine.deleted(again);
+        DiskSpaceReservations.Claim held = claim;
+        if (held != null) {
+            held.deleted(again);
         }
     }
 
     private void release() {
-        DiskSpaceReservations.Claim mine = claim;
+        DiskSpaceReservations.Claim held = claim;
         claim = null;
-        if (mine != null) {
-            mine.release();
+        if (held != null) {
+            held.release();
         }
     }
 

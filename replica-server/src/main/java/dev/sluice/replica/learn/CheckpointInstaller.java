@@ -1,15 +1,9 @@
 package dev.sluice.replica.learn;
 
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.log.LogException;
-import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.replication.LearnAnswer;
 import dev.sluice.replica.replication.RoleHost;
-import dev.sluice.replica.storage.Applier;
-import dev.sluice.replica.storage.EngineSwap;
-import dev.sluice.replica.storage.Flusher;
-import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.replica.storage.ReplicaStorage;
 import java.util.function.Consumer;
 
@@ -17,24 +11,14 @@ import java.util.function.Consumer;
 public final class CheckpointInstaller {
     private static final long RETRY_MS = 100;
 
-    private final EventLoop loop;
-    private final ReplicaDirectory directory;
-    private final MutationLog log;
-    private final Applier applier;
-    private final Flusher flusher;
-    private final EngineSwap swap;
+    private final ReplicaStorage storage;
     private final RoleHost replica;
     private final Consumer<Engine> onInstalled;
     private boolean inProgress;
 
     /** Creates the installer; {@code onInstalled} receives the new engine before the role is notified. */
     public CheckpointInstaller(ReplicaStorage storage, RoleHost replica, Consumer<Engine> onInstalled) {
-        this.loop = storage.loop();
-        this.directory = storage.directory();
-        this.log = storage.log();
-        this.applier = storage.applier();
-        this.flusher = storage.flusher();
-        this.swap = storage.swap();
+        this.storage = storage;
         this.replica = replica;
         this.onInstalled = onInstalled;
     }
@@ -44,35 +28,42 @@ public final class CheckpointInstaller {
         if (replica.isClosed() || inProgress || !replica.role().awaitsLearnReply(learnId)) {
             return;
         }
-        if (applier.isPublishing() || flusher.isBusy() || swap.isInProgress()) {
-            loop.schedule(RETRY_MS, () -> install(learnId));
+        if (storage.applier().isPublishing()
+                || storage.flusher().isBusy()
+                || storage.swap().isInProgress()) {
+            storage.loop().schedule(RETRY_MS, () -> install(learnId));
             return;
         }
-        applier.stop();
+        storage.applier().stop();
         inProgress = true;
-        swap.begin(
-                () -> {
-                    directory.commitNextEngine();
-                    directory.replaceEngine();
-                },
-                Engine::appliedDecree,
-                (opened, decree) -> installed(learnId, opened, decree),
-                why -> {
-                    inProgress = false;
-                    replica.fail("the RocksDB checkpoint cannot be installed: " + why);
-                });
+        storage.swap()
+                .begin(
+                        () -> {
+                            storage.directory().commitNextEngine();
+                            storage.directory().replaceEngine();
+                        },
+                        Engine::appliedDecree,
+                        (opened, decree) -> installed(learnId, opened, decree),
+                        why -> {
+                            inProgress = false;
+                            replica.fail("the RocksDB checkpoint cannot be installed: " + why);
+                        });
     }
 
     private void installed(long learnId, Engine opened, long decree) {
         inProgress = false;
-        applier.restartWith(opened);
+        storage.applier().restartWith(opened);
         try {
-            log.restartAfter(decree);
+            storage.log().restartAfter(decree);
         } catch (LogException e) {
             replica.fail("the mutation log cannot be reset: " + e.getMessage());
             return;
         }
         onInstalled.accept(opened);
-        replica.perform(replica.role().onLearned(learnId, new LearnAnswer.Installed(decree), loop.nowMs()));
+        replica.perform(replica.role()
+                .onLearned(
+                        learnId,
+                        new LearnAnswer.Installed(decree),
+                        storage.loop().nowMs()));
     }
 }

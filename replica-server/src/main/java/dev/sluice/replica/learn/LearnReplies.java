@@ -45,16 +45,16 @@ final class LearnReplies {
     }
 
     /** Returns the committed mutations for a learner; empty if the log starts too late or publishes a load that it has not staged. */
-    static List<Mutation> committedOf(List<Mutation> read, CatchUpRequest ask, long committed) {
+    static List<Mutation> committedOf(List<Mutation> read, CatchUpRequest catchUp, long committed) {
         List<Mutation> usable = new ArrayList<>();
-        if (read.isEmpty() || read.get(0).decree() != ask.lastCommitted() + 1) {
+        if (read.isEmpty() || read.get(0).decree() != catchUp.lastCommitted() + 1) {
             return usable;
         }
         for (Mutation mutation : read) {
             if (mutation.decree() > committed) {
                 break;
             }
-            if (mutation.change() instanceof Publish publish && publish.loadId() != ask.stagedLoadId()) {
+            if (mutation.change() instanceof Publish publish && publish.loadId() != catchUp.stagedLoadId()) {
                 return List.of();
             }
             usable.add(mutation);

@@ -5,7 +5,6 @@ import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.LearnAnswer;
@@ -14,7 +13,6 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.rpc.Replies;
 import dev.sluice.replica.storage.ReplicaStorage;
-import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.LearnRequest;
 import java.io.IOException;
@@ -37,9 +35,8 @@ public final class LearnRequester {
 
     private final RpcClient rpc;
     private final CheckpointDownloader downloader;
-    private final StorageServices services;
+    private final ReplicaStorage storage;
     private final Gpid gpid;
-    private final EventLoop loop;
     /** The download directory for a checkpoint. */
     private final Path fetching;
 
@@ -68,9 +65,8 @@ public final class LearnRequester {
             Consumer<String> onDiverged) {
         this.rpc = rpc;
         this.downloader = downloader;
-        this.services = storage.services();
+        this.storage = storage;
         this.gpid = storage.gpid();
-        this.loop = storage.loop();
         this.fetching = storage.directory().fetching();
         this.replica = replica;
         this.visibleRole = visibleRole;
@@ -81,22 +77,23 @@ public final class LearnRequester {
     }
 
     public void sendRequest(Effect.RequestCatchUp effect) {
-        newestLearnId = effect.ask().learnId();
-        String refusal = services.disks().refusal(fetching);
+        newestLearnId = effect.catchUp().learnId();
+        String refusal = storage.services().disks().refusal(fetching);
         if (refusal != null) {
             // Do not send the request, or the primary would create a checkpoint that cannot be downloaded.
-            loop.execute(
-                    () -> learned(effect.ask().learnId(), new LearnAnswer.Failed("cannot start learning: " + refusal)));
+            storage.loop()
+                    .execute(() -> learned(
+                            effect.catchUp().learnId(), new LearnAnswer.Failed("cannot start learning: " + refusal)));
             return;
         }
-        LearnRequest request = GroupMessages.request(gpid, effect.ask(), stagedLoadId.getAsLong());
+        LearnRequest request = GroupMessages.request(gpid, effect.catchUp(), stagedLoadId.getAsLong());
         describeHistory(request);
         CompletableFuture<LearnReply> answered = rpc.call(
                 effect.primary(),
                 InternalRpcs.LEARN,
                 RequestHeader.toPartition(gpid, LearnReplies.ASK_TIMEOUT_MS, 0),
                 request);
-        Replies.handleOnLoop(answered, loop, (reply, lost) -> onReply(effect, reply, lost));
+        Replies.handleOnLoop(answered, storage.loop(), (reply, lost) -> onReply(effect, reply, lost));
     }
 
     /** Lets the primary compare histories. Rows whose history is not known are replaced by a checkpoint. */
@@ -111,7 +108,7 @@ public final class LearnRequester {
     }
 
     private void onReply(Effect.RequestCatchUp effect, @Nullable LearnReply reply, @Nullable Throwable lost) {
-        long learnId = effect.ask().learnId();
+        long learnId = effect.catchUp().learnId();
         if (isObsolete(learnId)) {
             return;
         }
@@ -131,7 +128,7 @@ public final class LearnRequester {
                     "{}: learning {} mutations after decree {} from the log of {}",
                     gpid,
                     logTail.mutations().size(),
-                    effect.ask().lastCommitted(),
+                    effect.catchUp().lastCommitted(),
                     effect.primary());
             learned(learnId, logTail);
             return;
@@ -145,7 +142,7 @@ public final class LearnRequester {
                         reply.getFiles(),
                         fetching,
                         () -> isObsolete(learnId) || visibleRole.get() != RoleName.LEARNER)
-                .whenComplete((fetched, failure) -> loop.execute(() -> onFetched(learnId, fetched, failure)));
+                .whenComplete((fetched, failure) -> storage.loop().execute(() -> onFetched(learnId, fetched, failure)));
     }
 
     /** True if the learn request is obsolete. Its download must stop, because the next one uses the same directory. Thread-safe. */
@@ -173,10 +170,10 @@ public final class LearnRequester {
 
     /** Deletes any leftover checkpoint download once the replica is a member. */
     public void onMember() {
-        services.maintenance(fetching).execute(() -> {
+        storage.services().maintenance(fetching).execute(() -> {
             try {
-                if (services.files().exists(fetching)) {
-                    services.files().deleteTree(fetching);
+                if (storage.services().files().exists(fetching)) {
+                    storage.services().files().deleteTree(fetching);
                 }
             } catch (IOException e) {
                 LOG.warn("{}: {} cannot be deleted; will retry at the next role change", gpid, fetching, e);
@@ -186,7 +183,8 @@ public final class LearnRequester {
 
     private void learned(long learnId, LearnAnswer answer) {
         if (!replica.isClosed()) {
-            replica.perform(replica.role().onLearned(learnId, answer, loop.nowMs()));
+            replica.perform(
+                    replica.role().onLearned(learnId, answer, storage.loop().nowMs()));
         }
     }
 }

@@ -8,7 +8,6 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.log.LogException;
-import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.CatchUpRequest;
 import dev.sluice.replica.replication.Effect;
@@ -17,10 +16,7 @@ import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.rpc.Replies;
-import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.replica.storage.ReplicaStorage;
-import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.LearnReply;
 import dev.sluice.wire.internal.LearnRequest;
 import java.io.IOException;
@@ -41,15 +37,12 @@ public final class LearnResponder {
     private static final long READING_MS_MAX = 60_000;
 
     private final LearnerCheckpointStore checkpointStore;
-    private final StorageServices services;
+    private final ReplicaStorage storage;
     private final Gpid gpid;
     private final EventLoop loop;
-    private final MutationLog log;
     private final RecentMutations recentMutations;
     private final Lineage lineage;
-    private final EngineSlot slot;
     private final Path checkpointDirectory;
-    private final ReplicaHealth health;
     private final RoleHost replica;
     private final Map<Long, Responder<LearnReply>> unanswered = new HashMap<>();
 
@@ -63,7 +56,7 @@ public final class LearnResponder {
      *
      * @param lastCommittedBallot of the learner's last committed mutation; empty from releases that do not send it
      */
-    public record Request(CatchUpRequest ask, OptionalLong lastCommittedBallot) {
+    public record Request(CatchUpRequest catchUp, OptionalLong lastCommittedBallot) {
         public static Request of(LearnRequest request) {
             return new Request(
                     GroupMessages.catchUpRequest(request),
@@ -82,12 +75,9 @@ public final class LearnResponder {
             Lineage lineage,
             RoleHost replica) {
         this.checkpointStore = checkpointStore;
-        this.services = storage.services();
+        this.storage = storage;
         this.gpid = storage.gpid();
         this.loop = storage.loop();
-        this.log = storage.log();
-        this.slot = storage.slot();
-        this.health = storage.health();
         this.checkpointDirectory = storage.directory().learnerCheckpoints();
         this.recentMutations = recentMutations;
         this.lineage = lineage;
@@ -99,10 +89,10 @@ public final class LearnResponder {
             responder.reply(GroupMessages.refusal(ErrorCode.ERR_INVALID_STATE, "closed"));
             return;
         }
-        CatchUpRequest ask = request.ask();
+        CatchUpRequest catchUp = request.catchUp();
         Optional<String> divergence = findDivergence(request);
         if (divergence.isPresent()) {
-            LOG.warn("{}: {} has diverged: {}", gpid, ask.learner(), divergence.get());
+            LOG.warn("{}: {} has diverged: {}", gpid, catchUp.learner(), divergence.get());
             responder.reply(GroupMessages.refusal(ErrorCode.ERR_INCONSISTENT_STATE, divergence.get())
                     .setDiverged(true));
             return;
@@ -110,7 +100,7 @@ public final class LearnResponder {
         long token = ++lastToken;
         unanswered.put(token, responder);
         try {
-            replica.perform(replica.role().onLearnRequest(token, ask, loop.nowMs()));
+            replica.perform(replica.role().onLearnRequest(token, catchUp, loop.nowMs()));
         } catch (RuntimeException | Error e) {
             unanswered.remove(token); // the caller sends the error reply
             throw e;
@@ -119,16 +109,16 @@ public final class LearnResponder {
 
     /** Describes the conflict between the learner's committed mutations and this primary's, if there is one. */
     private Optional<String> findDivergence(Request request) {
-        CatchUpRequest ask = request.ask();
+        CatchUpRequest catchUp = request.catchUp();
         Role role = replica.role();
         // Only a primary that has committed its inherited mutations knows the whole history.
         if (request.lastCommittedBallot().isEmpty()
-                || ask.needsCheckpoint()
+                || catchUp.needsCheckpoint()
                 || !role.status().serving()
-                || !role.configuration().ballot().equals(ask.ballot())) {
+                || !role.configuration().ballot().equals(catchUp.ballot())) {
             return Optional.empty();
         }
-        long decree = ask.lastCommitted();
+        long decree = catchUp.lastCommitted();
         if (decree > recentMutations.committed()) {
             return Optional.of("the learner has committed decree " + decree + ", but the primary only "
                     + recentMutations.committed());
@@ -144,7 +134,7 @@ public final class LearnResponder {
                             + primaryBallot + " on the primary");
         } catch (LogException e) {
             // Serving the request reads the same segment, and reports the corruption.
-            LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, ask.learner(), e);
+            LOG.warn("{}: cannot compare decree {} with that of {}", gpid, decree, catchUp.learner(), e);
             return Optional.empty();
         }
     }
@@ -154,37 +144,37 @@ public final class LearnResponder {
         if (responder == null) {
             return;
         }
-        CatchUpRequest ask = effect.ask();
+        CatchUpRequest catchUp = effect.catchUp();
         switch (effect.method()) {
             case REFUSE ->
                 responder.reply(GroupMessages.refusal(
                         ErrorCode.ERR_INVALID_STATE,
-                        "the request has ballot " + ask.ballot() + ", but this replica is "
+                        "the request has ballot " + catchUp.ballot() + ", but this replica is "
                                 + replica.role().name() + " at ballot "
                                 + replica.role().configuration().ballot()));
-            case PREPARES -> responder.reply(LearnReplies.prepares(ask.lastCommitted() + 1));
-            case LOG -> loop.execute(Replies.guarded(responder, () -> sendLog(ask, responder)));
-            case CHECKPOINT -> sendCheckpoint(ask, responder);
+            case PREPARES -> responder.reply(LearnReplies.prepares(catchUp.lastCommitted() + 1));
+            case LOG -> loop.execute(Replies.guarded(responder, () -> sendLog(catchUp, responder)));
+            case CHECKPOINT -> sendCheckpoint(catchUp, responder);
         }
     }
 
-    private void sendLog(CatchUpRequest ask, Responder<LearnReply> responder) {
+    private void sendLog(CatchUpRequest catchUp, Responder<LearnReply> responder) {
         if (replica.isClosed()) {
             responder.fail(ErrorCode.ERR_INVALID_STATE);
             return;
         }
         long committed = recentMutations.committed();
         List<Mutation> found =
-                LearnReplies.committedOf(readLog(ask.lastCommitted() + 1, LEARN_BYTES_MAX), ask, committed);
+                LearnReplies.committedOf(readLog(catchUp.lastCommitted() + 1, LEARN_BYTES_MAX), catchUp, committed);
         if (found.isEmpty()) {
-            sendCheckpoint(ask, responder);
+            sendCheckpoint(catchUp, responder);
             return;
         }
         long last = found.get(found.size() - 1).decree();
         boolean all = last == committed;
-        readings.put(ask.learner(), new Reading(last + 1, loop.nowMs()));
+        readings.put(catchUp.learner(), new Reading(last + 1, loop.nowMs()));
         responder.reply(LearnReplies.log(found, all ? last + 1 : 0));
-        replica.perform(replica.role().onLogSentToLearner(ask, last, all, loop.nowMs()));
+        replica.perform(replica.role().onLogSentToLearner(catchUp, last, all, loop.nowMs()));
     }
 
     /** The first decree of the log that a learner still needs, as far as is known; {@link Long#MAX_VALUE} for none. */
@@ -193,17 +183,17 @@ public final class LearnResponder {
         return readings.values().stream().mapToLong(Reading::fromDecree).min().orElse(Long.MAX_VALUE);
     }
 
-    private void sendCheckpoint(CatchUpRequest ask, Responder<LearnReply> responder) {
-        String damage = health.engineDamage();
+    private void sendCheckpoint(CatchUpRequest catchUp, Responder<LearnReply> responder) {
+        String damage = storage.health().engineDamage();
         if (!damage.isEmpty()) {
             responder.reply(GroupMessages.refusal(
                     ErrorCode.ERR_CHECKPOINT_FAILED,
                     "the only replica is corrupt and cannot be copied to a learner: " + damage));
             return;
         }
-        EngineMaintenance source = slot.watched();
-        long applied = slot.engine().appliedDecree();
-        long known = Math.min(ask.lastCommitted(), recentMutations.committed());
+        EngineMaintenance source = storage.slot().watched();
+        long applied = storage.slot().engine().appliedDecree();
+        long known = Math.min(catchUp.lastCommitted(), recentMutations.committed());
         if (applied < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
             // applied.
@@ -213,18 +203,18 @@ public final class LearnResponder {
                             + "; retry later"));
             return;
         }
-        services.maintenance(checkpointDirectory).execute(Replies.guarded(responder, () -> {
+        storage.services().maintenance(checkpointDirectory).execute(Replies.guarded(responder, () -> {
             try {
-                var contents = checkpointStore.create(gpid, ask.learner(), source, checkpointDirectory);
+                var contents = checkpointStore.create(gpid, catchUp.learner(), source, checkpointDirectory);
                 LOG.info(
                         "{}: {} is learning from RocksDB checkpoint {} at decree {}",
                         gpid,
-                        ask.learner(),
+                        catchUp.learner(),
                         contents.id(),
                         contents.decree());
                 responder.reply(LearnReplies.checkpoint(contents));
             } catch (IOException | RuntimeException e) {
-                LOG.warn("{}: cannot create a RocksDB checkpoint for learner {}", gpid, ask.learner(), e);
+                LOG.warn("{}: cannot create a RocksDB checkpoint for learner {}", gpid, catchUp.learner(), e);
                 responder.reply(GroupMessages.refusal(ErrorCode.ERR_CHECKPOINT_FAILED, String.valueOf(e.getMessage())));
             }
         }));
@@ -235,7 +225,8 @@ public final class LearnResponder {
         loop.execute(() -> {
             if (!replica.isClosed()) {
                 List<Mutation> found = readLog(
-                        effect.fromDecree(), services.settings().limits().prepareBytesMax());
+                        effect.fromDecree(),
+                        storage.services().settings().limits().prepareBytesMax());
                 replica.perform(replica.role().onLogRead(effect.peer(), effect.fromDecree(), found, loop.nowMs()));
             }
         });
@@ -244,11 +235,11 @@ public final class LearnResponder {
     /** Returns no mutations if the log is unreadable. The peer is then replaced, or learns from a checkpoint. */
     private List<Mutation> readLog(long fromDecree, int bytesMax) {
         try {
-            return log.read(fromDecree, bytesMax);
+            return storage.log().read(fromDecree, bytesMax);
         } catch (LogException e) {
             LOG.error("{}: cannot read the mutation log from decree {}", gpid, fromDecree, e);
             if (!replica.isClosed() && !FileDescriptorBudget.isExhaustion(e)) {
-                services.corruptions().onFound(gpid);
+                storage.services().corruptions().onFound(gpid);
                 loop.execute(() -> replica.damaged(String.valueOf(e.getMessage())));
             }
             return List.of();

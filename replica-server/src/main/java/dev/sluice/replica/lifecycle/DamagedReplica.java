@@ -31,12 +31,12 @@ final class DamagedReplica {
             ReplicaDirectory.@Nullable Identity identity,
             String message,
             boolean isNewer,
-            boolean waitsForRoom) {
+            boolean waitsForDiskSpace) {
         this.directory = directory;
         this.identity = identity;
         this.message = message;
         this.isNewer = isNewer;
-        this.waitsForDiskSpace = waitsForRoom;
+        this.waitsForDiskSpace = waitsForDiskSpace;
     }
 
     /** A replica that could not be opened because of the failure. */
@@ -107,7 +107,7 @@ final class DamagedReplica {
     }
 
     /** True if opening may be retried once the disk is healthy: the disk was only full, or this is the only member. */
-    boolean mayReopen(Predicate<PartitionDirective> isAlone) {
-        return !isMovedAside && !isNewer && (waitsForDiskSpace || (newest != null && isAlone.test(newest)));
+    boolean mayReopen(Predicate<PartitionDirective> isOnlyMember) {
+        return !isMovedAside && !isNewer && (waitsForDiskSpace || (newest != null && isOnlyMember.test(newest)));
     }
 }

@@ -97,14 +97,14 @@ final class DamagedReplicas {
         return self.equals(wanted.primary()) && wanted.secondaries().isEmpty();
     }
 
-    /** Closes the replica. With {@code goesOn}, its last directive applies after reopening, unless a newer one arrives. */
-    private void release(Replica replica, @Nullable PartitionDirective newest, boolean goesOn, Runnable then) {
+    /** Closes the replica. With {@code resumes}, its last directive applies after reopening, unless a newer one arrives. */
+    private void release(Replica replica, @Nullable PartitionDirective newest, boolean resumes, Runnable then) {
         table.beginTransition(replica.gpid(), replica.path(), newest);
         replica.loop().execute(() -> {
             replica.close();
-            if (goesOn) {
-                // The replica may have accepted a later directive meanwhile. One that reached the table since is newer
-                // still.
+            if (resumes) {
+                // The replica may have accepted a later directive meanwhile.
+                // One that has since reached the table is even newer.
                 PartitionDirective last = replica.lastDirective();
                 control.execute(() -> table.deferIfNoneArrived(replica.gpid(), last));
             }
@@ -125,14 +125,14 @@ final class DamagedReplicas {
             });
         } catch (IOException | RuntimeException e) {
             LOG.warn("{}: cannot reopen the replica yet: {}", gpid, e.toString());
-            DamagedReplica still = DamagedReplica.failedToOpen(
+            DamagedReplica stillDamaged = DamagedReplica.failedToOpen(
                     e, directory, identity, services.storage().disks());
             control.execute(() -> {
                 PartitionDirective newest = table.endTransition(gpid);
-                table.putDamaged(gpid, still);
+                table.putDamaged(gpid, stillDamaged);
                 if (newest != null) {
-                    still.recordDirective(newest);
-                    onReport.accept(Reports.damaged(gpid, newest.getBallot(), still.message()));
+                    stillDamaged.recordDirective(newest);
+                    onReport.accept(Reports.damaged(gpid, newest.getBallot(), stillDamaged.message()));
                 }
             });
         }

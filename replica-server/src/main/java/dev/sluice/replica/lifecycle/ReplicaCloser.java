@@ -23,7 +23,7 @@ final class ReplicaCloser {
 
     /** Releases the replica, so that its engine directory can be reopened, and runs {@code then} on the disk's maintenance pool. */
     void release(Replica closed, boolean flush, Runnable then) {
-        afterItsWork(closed, () -> {
+        afterLoadWork(closed, () -> {
             var unused = closed.release(flush)
                     .thenRunAsync(
                             () -> {
@@ -47,7 +47,7 @@ final class ReplicaCloser {
     }
 
     /** Runs the action once the replica's load work has stopped, because a late write would recreate the directory. */
-    private void afterItsWork(Replica closed, Runnable action) {
+    private void afterLoadWork(Replica closed, Runnable action) {
         CompletableFuture<Boolean> inTime = new CompletableFuture<>();
         var unused = closed.loads().ended().whenComplete((nothing, failure) -> inTime.complete(true));
         EventLoop.Timer timer = control.schedule(WORK_END_MS_MAX, () -> inTime.complete(false));

@@ -43,7 +43,7 @@ final class ReplicaCreator {
 
     private boolean mayLackReplicas;
     /** Directories in which no replica may be created, with the reason. */
-    private Map<Path, String> leftAlone = Map.of();
+    private Map<Path, String> writeProtected = Map.of();
 
     /** For {@code mayLackReplicas}, see {@link Replicas}. */
     ReplicaCreator(
@@ -68,7 +68,7 @@ final class ReplicaCreator {
     /** Records the unreadable and foreign directories found at startup, which may prevent creating replicas. */
     void onFound(ReplicaDiscovery found) {
         mayLackReplicas |= found.isAnyUnreadable();
-        leftAlone = found.writeProtected();
+        writeProtected = found.writeProtected();
     }
 
     /** Called when the leader removes the replica. Forgets a refusal under an older ballot. */
@@ -102,7 +102,7 @@ final class ReplicaCreator {
             refuse(gpid, directive, String.valueOf(e.getMessage()));
             return;
         }
-        String foreign = leftAlone.get(directory.path());
+        String foreign = writeProtected.get(directory.path());
         if (foreign != null) {
             refuse(gpid, directive, foreign);
             return;
@@ -138,7 +138,7 @@ final class ReplicaCreator {
         return refusal(table.findDamaged(gpid), directive, false) == null
                 && services.storage().disks().usable().stream()
                         .anyMatch(disk -> services.storage().disks().refusal(disk.path()) == null
-                                && !leftAlone.containsKey(disk.path().resolve(gpid.toString())));
+                                && !writeProtected.containsKey(disk.path().resolve(gpid.toString())));
     }
 
     private @Nullable String refusal(@Nullable DamagedReplica damage, PartitionDirective directive, boolean learns) {

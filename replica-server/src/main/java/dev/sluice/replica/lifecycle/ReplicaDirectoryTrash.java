@@ -59,13 +59,13 @@ final class ReplicaDirectoryTrash {
             AgreedClock clock,
             EventLoop control,
             Function<Path, Executor> maintenance,
-            long givenUpDelayMs,
+            long removedDelayMs,
             long damagedDelayMs) {
         this.files = files;
         this.clock = clock;
         this.control = control;
         this.maintenance = maintenance;
-        this.removedDelayMs = givenUpDelayMs;
+        this.removedDelayMs = removedDelayMs;
         this.damagedDelayMs = damagedDelayMs;
     }
 

@@ -111,10 +111,10 @@ final class ReplicaTable {
     }
 
     /** Defers the replica's last accepted directive, unless another has arrived since the transition began. */
-    void deferIfNoneArrived(Gpid gpid, @Nullable PartitionDirective toldLast) {
+    void deferIfNoneArrived(Gpid gpid, @Nullable PartitionDirective lastDirective) {
         Change change = changes.get(gpid);
-        if (change != null && toldLast != null && !change.receivedDirective) {
-            change.recordDirective(toldLast);
+        if (change != null && lastDirective != null && !change.receivedDirective) {
+            change.recordDirective(lastDirective);
         }
     }
 

@@ -71,7 +71,7 @@ public final class Replicas implements ReplicaLookup {
      * Creates the manager.
      *
      * @param mayLackReplicas a data directory is missing, so a replica that is not found may still exist
-     * @param givenUpDelayMs how long a removed replica stays on disk
+     * @param removedDelayMs how long a removed replica stays on disk
      * @param damagedDelayMs how long a damaged replica stays on disk after it was replaced
      */
     public Replicas(
@@ -80,7 +80,7 @@ public final class Replicas implements ReplicaLookup {
             List<? extends EventLoop> loops,
             Supplier<String> clusterId,
             boolean mayLackReplicas,
-            long givenUpDelayMs,
+            long removedDelayMs,
             long damagedDelayMs,
             Listener listener) {
         this.services = services;
@@ -91,7 +91,7 @@ public final class Replicas implements ReplicaLookup {
                 services.agreedClock(),
                 control,
                 services.storage().maintenancePools(),
-                givenUpDelayMs,
+                removedDelayMs,
                 damagedDelayMs);
         this.opener = new ReplicaOpener(services, control, loops, listener);
         ReplicaCloser closer = new ReplicaCloser(services.storage(), control);

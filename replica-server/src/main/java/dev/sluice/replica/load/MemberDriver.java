@@ -285,7 +285,7 @@ final class MemberDriver implements ReplicaLoads {
     }
 
     private StagingAttempt begin(LoadOrder order, long attempt, boolean verifies, Relay relay) {
-        StagingAttempt begun = new StagingAttempt(
+        StagingAttempt created = new StagingAttempt(
                 node,
                 target.gpid(),
                 target.self(),
@@ -294,8 +294,8 @@ final class MemberDriver implements ReplicaLoads {
                 listener(attempt, verifies),
                 staged -> target.engine().findBehindConflict(staged),
                 relay);
-        work = begun;
-        return begun;
+        work = created;
+        return created;
     }
 
     private Relay relay(LoadOrder fetched) {

@@ -193,22 +193,22 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
     /**
      * Restores the download limit also if no replica sees the end of the load, because it has no files of it or was removed.
      *
-     * @param hearsLeader true while the node receives directives
+     * @param hasLease true while the node receives directives
      */
-    public void reviewCrashes(EventLoop control, BooleanSupplier hearsLeader) {
-        reviewCrashes(control, hearsLeader, false);
+    public void reviewCrashes(EventLoop control, BooleanSupplier hasLease) {
+        reviewCrashes(control, hasLease, false);
     }
 
     /** Takes two idle reviews in a row, which gives the orders of a running load time to arrive. */
-    private void reviewCrashes(EventLoop control, BooleanSupplier hearsLeader, boolean wasIdle) {
+    private void reviewCrashes(EventLoop control, BooleanSupplier hasLease, boolean wasIdle) {
         if (crashGuard.count() == 0) {
             return;
         }
-        boolean isIdle = hearsLeader.getAsBoolean() && !running.hasUnfinishedUpTo(crashGuard.suspectLoadId());
+        boolean isIdle = hasLease.getAsBoolean() && !running.hasUnfinishedUpTo(crashGuard.suspectLoadId());
         if (isIdle && wasIdle) {
             executeDelete(this::forgetCrashes);
         } else {
-            control.schedule(CRASH_REVIEW_MS, () -> reviewCrashes(control, hearsLeader, isIdle));
+            control.schedule(CRASH_REVIEW_MS, () -> reviewCrashes(control, hasLease, isIdle));
         }
     }
 

@@ -13,29 +13,29 @@ final class SlotRequest {
     private final TransferSlots slots;
     private final EventLoop loop;
     private final int appId;
-    private final String who;
+    private final String requester;
     private TransferSlots.@Nullable Ticket ticket;
     /** Incremented on every request and release, so that a late grant is recognized as stale. */
     private long number;
 
-    SlotRequest(TransferSlots slots, EventLoop loop, int appId, String who) {
+    SlotRequest(TransferSlots slots, EventLoop loop, int appId, String requester) {
         this.loop = loop;
         this.appId = appId;
         this.slots = slots;
-        this.who = who;
+        this.requester = requester;
     }
 
     /** Requests a slot; {@code granted} gets the number of this request, on any thread. */
     void request(int priority, LongConsumer granted) {
         release();
         long request = number;
-        ticket = slots.acquire(appId, who, priority, () -> granted.accept(request));
+        ticket = slots.acquire(appId, requester, priority, () -> granted.accept(request));
         reviewWhileWaiting(request);
     }
 
     private void reviewWhileWaiting(long request) {
-        TransferSlots.Ticket asked = ticket;
-        if (isCurrent(request) && asked != null && !asked.isGranted()) {
+        TransferSlots.Ticket pending = ticket;
+        if (isCurrent(request) && pending != null && !pending.isGranted()) {
             loop.schedule(REVIEW_MS, () -> {
                 slots.review();
                 reviewWhileWaiting(request);

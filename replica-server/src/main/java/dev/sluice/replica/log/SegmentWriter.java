@@ -74,12 +74,12 @@ final class SegmentWriter {
             // The remaining records may replace deleted ones that were rewritten under a newer ballot.
             flush(true);
             delete(deleteBefore.sequence());
-        } else if (step instanceof DiscardBefore giveUp && giveUp.sequence() > newest) {
+        } else if (step instanceof DiscardBefore discard && discard.sequence() > newest) {
             buffer.clear();
             hasFailedSync = false;
             close();
             sealed = newest;
-            delete(giveUp.sequence());
+            delete(discard.sequence());
         }
     }
 

@@ -64,7 +64,7 @@ public final class SegmentedMutationLog implements MutationLog {
     private boolean scheduled;
     private boolean closed;
     /** Number of times that a restart of the log has discarded pending writes. */
-    private int givenUp;
+    private int discardCount;
     /** A permanent failure, cleared only by a restart of the log. */
     private @Nullable LogException failure;
     /** The disk error of the last write attempt; null after a successful write. */
@@ -237,7 +237,7 @@ public final class SegmentedMutationLog implements MutationLog {
 
     /** Makes the log usable again. Pending calls still fail with the error, in order. */
     private void abandonPendingWrites(LogException failed) {
-        givenUp++;
+        discardCount++;
         failure = null;
         writeFailure = null;
         unwritten.clear();
@@ -420,7 +420,7 @@ public final class SegmentedMutationLog implements MutationLog {
     private boolean writeGroup() {
         List<Call> group = new ArrayList<>();
         LogException error;
-        int givenUpBefore;
+        int discardCountBefore;
         synchronized (lock) {
             int bytes = 0;
             while (!calls.isEmpty() && bytes < options.groupBytesMax()) {
@@ -433,14 +433,14 @@ public final class SegmentedMutationLog implements MutationLog {
                 return false;
             }
             error = failure;
-            givenUpBefore = givenUp;
+            discardCountBefore = discardCount;
         }
         if (error == null) {
             try {
                 write(group);
             } catch (IOException e) {
                 return !waitsForDisk(
-                        group, givenUpBefore, new LogException(directory + ": writing the log failed: " + e, e));
+                        group, discardCountBefore, new LogException(directory + ": writing the log failed: " + e, e));
             } catch (LogException e) {
                 synchronized (lock) {
                     failure = e;
@@ -455,9 +455,9 @@ public final class SegmentedMutationLog implements MutationLog {
     }
 
     /** Requeues the calls after a disk error. Returns false if a restart discarded them meanwhile, since later calls may free space. */
-    private boolean waitsForDisk(List<Call> group, int givenUpBefore, LogException error) {
+    private boolean waitsForDisk(List<Call> group, int discardCountBefore, LogException error) {
         synchronized (lock) {
-            boolean waits = givenUp == givenUpBefore;
+            boolean waits = discardCount == discardCountBefore;
             for (int i = group.size() - 1; i >= 0; i--) {
                 calls.addFirst(waits ? group.get(i) : group.get(i).failingWith(error));
             }

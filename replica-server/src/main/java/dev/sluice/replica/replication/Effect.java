@@ -77,7 +77,7 @@ public sealed interface Effect {
     }
 
     /** Replies to a learn request: see {@link CatchUpMethod}. */
-    record SendCatchUp(long token, CatchUpRequest ask, CatchUpMethod method) implements Effect {
+    record SendCatchUp(long token, CatchUpRequest catchUp, CatchUpMethod method) implements Effect {
         @Override
         public void performOn(Handler handler) {
             handler.sendCatchUp(this);
@@ -85,7 +85,7 @@ public sealed interface Effect {
     }
 
     /** Sends a learn request to the primary. Completes with {@link Role#onLearned}. */
-    record RequestCatchUp(CatchUpRequest ask, HostPort primary) implements Effect {
+    record RequestCatchUp(CatchUpRequest catchUp, HostPort primary) implements Effect {
         @Override
         public void performOn(Handler handler) {
             handler.requestCatchUp(this);

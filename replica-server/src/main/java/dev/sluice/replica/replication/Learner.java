@@ -22,11 +22,11 @@ final class Learner implements Role {
     private final PrepareReceiver following;
     private long learnId;
     private boolean needsCheckpoint;
-    private boolean asking;
+    private boolean isRequesting;
     private boolean followsPrepares;
-    private long askAtMs;
+    private long requestAtMs;
     private long lastContactMs;
-    private boolean askWhenWritten;
+    private boolean requestsWhenWritten;
     private String message = "waiting for the primary's reply to the learn request";
 
     private Learner(
@@ -75,16 +75,16 @@ final class Learner implements Role {
         if (!self && sameReign && wanted.learners().contains(local.self())) {
             Learner next = new Learner(local, wanted, following, needsCheckpoint);
             next.learnId = learnId;
-            next.asking = asking;
+            next.isRequesting = isRequesting;
             next.followsPrepares = followsPrepares;
-            next.askAtMs = askAtMs;
+            next.requestAtMs = requestAtMs;
             next.lastContactMs = nowMs;
-            next.askWhenWritten = askWhenWritten;
+            next.requestsWhenWritten = requestsWhenWritten;
             next.message = message;
-            boolean madeAnew = !Objects.equals(
+            boolean isReadded = !Objects.equals(
                     wanted.signatures().get(local.self()),
                     configuration.signatures().get(local.self()));
-            return madeAnew ? Step.stay(next, next.requestLearn(nowMs)) : Step.stay(next);
+            return isReadded ? Step.stay(next, next.requestLearn(nowMs)) : Step.stay(next);
         }
         if (!self && sameReign && followsPrepares && wanted.secondaries().contains(local.self())) {
             return new Step(
@@ -137,8 +137,8 @@ final class Learner implements Role {
     }
 
     @Override
-    public boolean awaitsLearnReply(long askedId) {
-        return asking && askedId == learnId;
+    public boolean awaitsLearnReply(long requestId) {
+        return isRequesting && requestId == learnId;
     }
 
     @Override
@@ -155,11 +155,11 @@ final class Learner implements Role {
         if (!awaitsLearnReply(answeredId)) {
             return Step.stay(this);
         }
-        asking = false;
+        isRequesting = false;
         lastContactMs = nowMs;
         if (answer instanceof LearnAnswer.Failed failed) {
             message = failed.message();
-            askAtMs = nowMs + RETRY_MS;
+            requestAtMs = nowMs + RETRY_MS;
             return Step.stay(this, new Effect.Report());
         }
         LearnAnswer.Log log = (LearnAnswer.Log) answer;
@@ -170,19 +170,19 @@ final class Learner implements Role {
             if (followsPrepares) {
                 return Step.stay(this, new Effect.Report());
             }
-            askAtMs = nowMs + RETRY_MS;
+            requestAtMs = nowMs + RETRY_MS;
             return Step.stay(this);
         }
         long last = mutations.get(mutations.size() - 1).decree();
         Prepare prepare = new Prepare(0, configuration.ballot(), local.self(), mutations, last, true, learnId, 0);
-        askWhenWritten = !followsPrepares;
+        requestsWhenWritten = !followsPrepares;
         // Process the mutations as a prepare, and discard the reply.
         List<Effect> effects = new ArrayList<>();
         for (Effect effect : following.accept(NO_TOKEN, prepare, configuration.ballot())) {
             if (!(effect instanceof Effect.Answer)) {
                 effects.add(effect);
-            } else if (askWhenWritten) {
-                askWhenWritten = false;
+            } else if (requestsWhenWritten) {
+                requestsWhenWritten = false;
                 effects.add(requestLearn(nowMs));
             }
         }
@@ -200,8 +200,8 @@ final class Learner implements Role {
                 effects.add(effect);
             }
         }
-        if (askWhenWritten && local.recentMutations().isAllWritten()) {
-            askWhenWritten = false;
+        if (requestsWhenWritten && local.recentMutations().isAllWritten()) {
+            requestsWhenWritten = false;
             effects.add(requestLearn(nowMs));
         }
         return new Step(this, effects, "");
@@ -212,11 +212,11 @@ final class Learner implements Role {
     public Step onFailure(String failure, long nowMs) {
         needsCheckpoint = true;
         followsPrepares = false;
-        askWhenWritten = false;
-        asking = false;
+        requestsWhenWritten = false;
+        isRequesting = false;
         message = failure;
         learnId = local.recentMutations().nextLearnId();
-        askAtMs = nowMs + RETRY_MS;
+        requestAtMs = nowMs + RETRY_MS;
         List<Effect> effects = following.rejectPending(configuration.ballot());
         effects.add(new Effect.Report());
         return new Step(this, effects, "starting over from a RocksDB checkpoint: " + failure);
@@ -224,10 +224,10 @@ final class Learner implements Role {
 
     @Override
     public Step onTick(long nowMs) {
-        if (asking || askWhenWritten) {
+        if (isRequesting || requestsWhenWritten) {
             return Step.stay(this);
         }
-        boolean due = followsPrepares ? nowMs - lastContactMs >= SILENCE_MS : nowMs >= askAtMs;
+        boolean due = followsPrepares ? nowMs - lastContactMs >= SILENCE_MS : nowMs >= requestAtMs;
         return due ? Step.stay(this, requestLearn(nowMs)) : Step.stay(this);
     }
 
@@ -236,7 +236,7 @@ final class Learner implements Role {
         // The primary may have restarted under the same ballot, so uncommitted mutations may no longer match its
         // history.
         following.forgetMatched();
-        asking = true;
+        isRequesting = true;
         followsPrepares = false;
         lastContactMs = nowMs;
         HostPort primary = requirePrimary(configuration.primary());

@@ -57,11 +57,11 @@ final class Peer {
      * Creates the peer for a learner. If the earlier peer counted for commits, this one does too and keeps its acknowledged decree.
      * Mutations in the learn response count only once acknowledged: the report that the learner caught up may overtake that response.
      */
-    static Peer learner(CatchUpRequest ask, long next, @Nullable Peer earlier) {
+    static Peer learner(CatchUpRequest catchUp, long next, @Nullable Peer earlier) {
         boolean countsOn = earlier != null && earlier.counted;
-        long has = ask.needsCheckpoint() ? 0 : Math.min(ask.lastCommitted(), next - 1);
+        long has = catchUp.needsCheckpoint() ? 0 : Math.min(catchUp.lastCommitted(), next - 1);
         long acked = earlier != null && earlier.counted ? Math.max(earlier.acked, has) : has;
-        return new Peer(ask.learner(), ask.learnId(), ask.signature(), next, acked, countsOn);
+        return new Peer(catchUp.learner(), catchUp.learnId(), catchUp.signature(), next, acked, countsOn);
     }
 
     /** Returns this learner as a member, keeping its acknowledged decree. */

@@ -230,44 +230,45 @@ final class Primary implements Role, Peer.Sender {
     }
 
     @Override
-    public Step onLearnRequest(long token, CatchUpRequest ask, long nowMs) {
+    public Step onLearnRequest(long token, CatchUpRequest catchUp, long nowMs) {
         long committed = local.recentMutations().committed();
         boolean refused = !serving
-                || !ask.ballot().equals(configuration.ballot())
-                || !configuration.isLearner(ask.learner(), ask.signature());
+                || !catchUp.ballot().equals(configuration.ballot())
+                || !configuration.isLearner(catchUp.learner(), catchUp.signature());
         if (refused) {
-            return Step.stay(this, new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.REFUSE));
+            return Step.stay(this, new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.REFUSE));
         }
         // A new learn request supersedes the previous one, but a learner that counts for commits keeps counting.
-        Peer earlier = peers.find(ask.learner());
+        Peer earlier = peers.find(catchUp.learner());
         if (earlier != null && earlier.isCounted()) {
             earlier.onNewLearnRequest();
         } else {
-            peers.remove(ask.learner());
+            peers.remove(catchUp.learner());
         }
         List<Effect> effects = new ArrayList<>();
-        if (ask.needsCheckpoint() || ask.lastCommitted() > committed) {
-            effects.add(new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.CHECKPOINT));
-        } else if (ask.lastCommitted() + 1 >= local.recentMutations().firstInMemory()
-                && !local.recentMutations().publishesOtherLoadAfter(ask.lastCommitted(), ask.stagedLoadId())) {
-            peers.put(ask.learner(), Peer.learner(ask, ask.lastCommitted() + 1, earlier));
-            effects.add(new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.PREPARES));
+        if (catchUp.needsCheckpoint() || catchUp.lastCommitted() > committed) {
+            effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.CHECKPOINT));
+        } else if (catchUp.lastCommitted() + 1 >= local.recentMutations().firstInMemory()
+                && !local.recentMutations().publishesOtherLoadAfter(catchUp.lastCommitted(), catchUp.stagedLoadId())) {
+            peers.put(catchUp.learner(), Peer.learner(catchUp, catchUp.lastCommitted() + 1, earlier));
+            effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.PREPARES));
             if (earlier != null && earlier.isCounted()) {
                 effects.add(new Effect.Report());
             }
         } else {
-            effects.add(new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.LOG));
+            effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.LOG));
         }
         effects.addAll(advance(nowMs));
         return new Step(this, effects, "");
     }
 
     @Override
-    public Step onLogSentToLearner(CatchUpRequest ask, long lastDecree, boolean all, long nowMs) {
-        if (!all || !configuration.isLearner(ask.learner(), ask.signature())) {
+    public Step onLogSentToLearner(CatchUpRequest catchUp, long lastDecree, boolean all, long nowMs) {
+        if (!all || !configuration.isLearner(catchUp.learner(), catchUp.signature())) {
             return Step.stay(this);
         }
-        Peer earlier = peers.put(ask.learner(), Peer.learner(ask, lastDecree + 1, peers.find(ask.learner())));
+        Peer earlier =
+                peers.put(catchUp.learner(), Peer.learner(catchUp, lastDecree + 1, peers.find(catchUp.learner())));
         List<Effect> effects = new ArrayList<>(advance(nowMs));
         if (earlier != null && earlier.isCounted()) {
             // The learner is caught up immediately, and the last report may have said otherwise.

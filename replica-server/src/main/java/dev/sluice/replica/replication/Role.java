@@ -52,12 +52,12 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     /** Called when this append and all earlier ones are in the log. */
     Step onLogWritten(long sequence, long nowMs);
 
-    default Step onLearnRequest(long token, CatchUpRequest ask, long nowMs) {
-        return Step.stay(this, new Effect.SendCatchUp(token, ask, Effect.CatchUpMethod.REFUSE));
+    default Step onLearnRequest(long token, CatchUpRequest catchUp, long nowMs) {
+        return Step.stay(this, new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.REFUSE));
     }
 
     /** Called after a learner was sent the log up to {@code lastDecree}; {@code all} if that included every committed mutation. */
-    default Step onLogSentToLearner(CatchUpRequest ask, long lastDecree, boolean all, long nowMs) {
+    default Step onLogSentToLearner(CatchUpRequest catchUp, long lastDecree, boolean all, long nowMs) {
         return Step.stay(this);
     }
 

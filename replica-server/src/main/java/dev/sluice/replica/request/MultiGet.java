@@ -135,11 +135,11 @@ final class MultiGet {
 
     private boolean isFull(int examined) {
         int recordsMax = limits.multiGetRecordsMax();
-        boolean looksAtTheClock = examined % Math.max(1, recordsMax / 10) == 0 && examined > 0;
+        boolean checksDeadline = examined % Math.max(1, recordsMax / 10) == 0 && examined > 0;
         return found.size() >= countMax
                 || bytes >= bytesMax
                 || examined >= recordsMax
-                || (looksAtTheClock && deadline.isExpired());
+                || (checksDeadline && deadline.isExpired());
     }
 
     /** The engine stores such a delete as an expired row. Like a client's delete, it must not count as a row. */

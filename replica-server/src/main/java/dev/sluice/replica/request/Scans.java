@@ -335,11 +335,11 @@ final class Scans implements AutoCloseable {
             LiveRows live = new LiveRows(rules.values(), wallMs, counts);
             int examined = 0;
             while (cursor.isValid() && range.endsAtOrAfter(cursor.key())) {
-                boolean looksAtTheClock = examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && examined > 0;
+                boolean checksDeadline = examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && examined > 0;
                 if (batch.count >= batchSize
                         || examined >= examineMax
                         || batch.bytes >= BATCH_BYTES_MAX
-                        || (looksAtTheClock && deadline.isExpired())) {
+                        || (checksDeadline && deadline.isExpired())) {
                     return true;
                 }
                 examined++;

@@ -83,15 +83,15 @@ public final class GroupMessages {
                 reply.getLastCommittedDecree());
     }
 
-    public static LearnRequest request(Gpid gpid, CatchUpRequest ask, long stagedLoadId) {
+    public static LearnRequest request(Gpid gpid, CatchUpRequest catchUp, long stagedLoadId) {
         return new LearnRequest()
                 .setGpid(Wire.gpid(gpid))
-                .setBallot(ask.ballot().number())
-                .setLearner(Wire.address(ask.learner()))
-                .setLearnId(ask.learnId())
-                .setLastCommittedDecree(ask.lastCommitted())
-                .setSignature(ask.signature())
-                .setNeedsCheckpoint(ask.needsCheckpoint())
+                .setBallot(catchUp.ballot().number())
+                .setLearner(Wire.address(catchUp.learner()))
+                .setLearnId(catchUp.learnId())
+                .setLastCommittedDecree(catchUp.lastCommitted())
+                .setSignature(catchUp.signature())
+                .setNeedsCheckpoint(catchUp.needsCheckpoint())
                 .setStagedLoadId(stagedLoadId);
     }
 

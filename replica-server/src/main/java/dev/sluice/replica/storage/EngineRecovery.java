@@ -1,10 +1,8 @@
 package dev.sluice.replica.storage;
 
-import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.log.MutationLog;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.RoleHost;
 import java.nio.file.Path;
@@ -24,15 +22,8 @@ final class EngineRecovery {
 
     private static final long RETRY_MS = 1_000;
 
-    private final StorageServices services;
-    private final Gpid gpid;
+    private final ReplicaStorage storage;
     private final EventLoop loop;
-    private final ReplicaDirectory directory;
-    private final EngineSlot slot;
-    private final MutationLog log;
-    private final Applier applier;
-    private final Flusher flusher;
-    private final EngineSwap swap;
     private final RoleHost replica;
     private final Consumer<Boolean> onReadable;
     private boolean failing;
@@ -47,15 +38,8 @@ final class EngineRecovery {
 
     /** Creates the component; {@code onReadable} is called when the engine becomes unreadable, and when it is readable again. */
     EngineRecovery(ReplicaStorage storage, RoleHost replica, Consumer<Boolean> onReadable) {
-        this.services = storage.services();
-        this.gpid = storage.gpid();
+        this.storage = storage;
         this.loop = storage.loop();
-        this.directory = storage.directory();
-        this.slot = storage.slot();
-        this.log = storage.log();
-        this.applier = storage.applier();
-        this.flusher = storage.flusher();
-        this.swap = storage.swap();
         this.replica = replica;
         this.onReadable = onReadable;
     }
@@ -77,22 +61,22 @@ final class EngineRecovery {
         if (failing) {
             failing = false;
             resumedAtMs = loop.nowMs();
-            applier.resume();
+            storage.applier().resume();
         }
     }
 
     void onTick() {
-        if (!failing || slot.isVacant()) {
+        if (!failing || storage.slot().isVacant()) {
             return;
         }
-        Path path = directory.path();
-        if (services.disks().hasFailed(path)) {
+        Path path = storage.directory().path();
+        if (storage.services().disks().hasFailed(path)) {
             diskRecoveredAtMs = -1;
         } else if (diskRecoveredAtMs < 0) {
             diskRecoveredAtMs = loop.nowMs();
         } else if ((relapsed || loop.nowMs() - diskRecoveredAtMs >= RECOVERS_MS_MAX)
-                && !applier.isPublishing()
-                && !flusher.isBusy()) {
+                && !storage.applier().isPublishing()
+                && !storage.flusher().isBusy()) {
             // Do not reopen on a full disk: that might fail, and the open engine is still readable.
             boolean full = isTooFullToFlush(path);
             if (full) {
@@ -100,14 +84,16 @@ final class EngineRecovery {
                 tried = false;
                 relapsed = false;
                 diskRecoveredAtMs = loop.nowMs();
-                flusher.flush(slot.engine());
+                storage.flusher().flush(storage.slot().engine());
             } else if (!tried && !relapsed) {
                 tried = true;
-                flusher.flush(slot.engine());
+                storage.flusher().flush(storage.slot().engine());
             } else {
-                LOG.info("{}: the disk has recovered, but the engine still rejects writes; reopening the engine", gpid);
-                applier.pause();
-                reopen(slot.engine().appliedDecree());
+                LOG.info(
+                        "{}: the disk has recovered, but the engine still rejects writes; reopening the engine",
+                        storage.gpid());
+                storage.applier().pause();
+                reopen(storage.slot().engine().appliedDecree());
                 onReadable.accept(false);
             }
         }
@@ -115,8 +101,10 @@ final class EngineRecovery {
 
     /** A failed flush deletes its partial file, so the disk may look writable although the flush still does not fit. */
     private boolean isTooFullToFlush(Path path) {
-        DataDirectories disks = services.disks();
-        return disks.isFull(path, "") || disks.status(disks.of(path)).availableBytes() < flusher.unflushedBytes();
+        DataDirectories disks = storage.services().disks();
+        return disks.isFull(path, "")
+                || disks.status(disks.of(path)).availableBytes()
+                        < storage.flusher().unflushedBytes();
     }
 
     boolean isFailing() {
@@ -125,21 +113,22 @@ final class EngineRecovery {
 
     /** Reopens the engine, unless a checkpoint is replacing it. */
     private void reopen(long applied) {
-        if (replica.isClosed() || !failing || swap.isInProgress()) {
+        if (replica.isClosed() || !failing || storage.swap().isInProgress()) {
             return;
         }
-        swap.begin(
-                () -> {},
-                opened -> OpenedReplica.replay(opened, log, applied, replayed -> {}).stream()
-                        .filter(mutation -> mutation.decree() <= applied)
-                        .toList(),
-                this::reopened,
-                why -> loop.schedule(RETRY_MS, () -> reopen(applied)));
+        storage.swap()
+                .begin(
+                        () -> {},
+                        opened -> OpenedReplica.replay(opened, storage.log(), applied, replayed -> {}).stream()
+                                .filter(mutation -> mutation.decree() <= applied)
+                                .toList(),
+                        this::reopened,
+                        why -> loop.schedule(RETRY_MS, () -> reopen(applied)));
     }
 
     private void reopened(Engine opened, List<Mutation> lacking) {
         failing = false;
-        applier.resumeWith(opened, lacking);
+        storage.applier().resumeWith(opened, lacking);
         onReadable.accept(true);
     }
 }

@@ -135,7 +135,7 @@ public final class Flusher {
 
     /** Called when the engine was replaced. The new engine may be at an earlier decree. */
     public void onInstalled(long durableDecree) {
-        noteFlushed(appendedBytes);
+        recordFlushed(appendedBytes);
         durable = durableDecree;
         wanted = durableDecree;
     }
@@ -176,7 +176,7 @@ public final class Flusher {
     private void accountForEngineFlushes(Engine engine) {
         long flushed = engine.durableDecree();
         while (!steps.isEmpty() && steps.getFirst().decree() <= flushed) {
-            noteFlushed(steps.removeFirst().bytes());
+            recordFlushed(steps.removeFirst().bytes());
         }
     }
 
@@ -210,7 +210,7 @@ public final class Flusher {
         if (failed || stopped) {
             return;
         }
-        noteFlushed(bytes);
+        recordFlushed(bytes);
         durable = flushed;
         trimLog(flushed);
         onDurable.accept(durable);
@@ -244,7 +244,7 @@ public final class Flusher {
     }
 
     /** Synchronized, because the thread that calls stop may race with the result of the last flush on the loop. */
-    private synchronized void noteFlushed(long bytes) {
+    private synchronized void recordFlushed(long bytes) {
         if (bytes > durableBytes) {
             headroom.onFlushed(bytes - durableBytes);
             durableBytes = bytes;
@@ -254,7 +254,7 @@ public final class Flusher {
     /** Prevents new flushes. The future completes when none is running. */
     public CompletableFuture<Void> stop() {
         stopped = true;
-        noteFlushed(appendedBytes);
+        recordFlushed(appendedBytes);
         return running;
     }
 }

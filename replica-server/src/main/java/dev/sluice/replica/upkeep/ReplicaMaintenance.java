@@ -9,10 +9,8 @@ import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleName;
-import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaDirectory;
-import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.AppDescription;
@@ -29,9 +27,8 @@ public final class ReplicaMaintenance {
 
     private final EventLoop loop;
     private final EngineSlot slot;
-    private final Applier applier;
+    private final ReplicaStorage storage;
     private final RecentMutations recentMutations;
-    private final ReplicaHealth health;
     private final ExpiredRowCleaner expiredRows;
     private final GenerationRetention keptGenerations;
     private final ManualCompaction compaction;
@@ -48,8 +45,7 @@ public final class ReplicaMaintenance {
             Runnable onReportChanged) {
         this.loop = storage.loop();
         this.slot = storage.slot();
-        this.applier = storage.applier();
-        this.health = storage.health();
+        this.storage = storage;
         this.recentMutations = recentMutations;
         this.damageCheckAtMs = loop.nowMs();
         Gpid gpid = storage.gpid();
@@ -64,12 +60,19 @@ public final class ReplicaMaintenance {
                 .reserve(directory.engine(), bytes, 0)
                 .release();
         this.scrub = new Scrub(services.scrubs(), storage);
-        this.expiredRows = new ExpiredRowCleaner(gpid, loop, clock, pool, slot, applier, progress, settings.expiry());
+        this.expiredRows =
+                new ExpiredRowCleaner(gpid, loop, clock, pool, slot, storage.applier(), progress, settings.expiry());
         this.keptGenerations = new GenerationRetention(gpid, loop, clock, pool, progress, settings.retention());
         this.compaction =
                 new ManualCompaction(gpid, loop, services.compactions(), space, settings.compaction(), onReportChanged);
         this.checkpoint = new PartitionCheckpoint(
-                gpid, loop, directory.save(), services.appCheckpoints(), clock, applier::rowChanges, onReportChanged);
+                gpid,
+                loop,
+                directory.save(),
+                services.appCheckpoints(),
+                clock,
+                storage.applier()::rowChanges,
+                onReportChanged);
         this.automaticCompaction = new AutomaticCompaction(gpid, loop, pool, services.compactions(), space);
     }
 
@@ -92,13 +95,13 @@ public final class ReplicaMaintenance {
 
     /** Starts the work that is due. With {@code holdsGenerations}, no generation is dropped. */
     public void onTick(RoleName role, @Nullable AppDescription app, boolean holdsGenerations) {
-        boolean isPublishing = applier.isPublishing();
+        boolean isPublishing = storage.applier().isPublishing();
         // Work that depends on the app's envs waits for the first directive.
         if (app != null && !slot.isVacant() && !isPublishing) {
             if (!holdsGenerations) {
                 keptGenerations.onTick(slot.engine(), app.getEnvs());
             }
-            boolean mayCompact = isMember(role) && !health.diskRejectsBackgroundWork();
+            boolean mayCompact = isMember(role) && !storage.health().diskRejectsBackgroundWork();
             compaction.onTick(slot.watched(), app.getEnvs(), mayCompact && !automaticCompaction.isRunning());
             if (mayCompact && !compaction.isRunning()) {
                 automaticCompaction.onTick(slot.watched());
@@ -120,7 +123,9 @@ public final class ReplicaMaintenance {
     private void checkBackgroundWork() {
         if (!slot.isVacant() && loop.nowMs() >= damageCheckAtMs) {
             damageCheckAtMs = loop.nowMs() + DAMAGE_CHECK_MS;
-            slot.engine().findBackgroundDamage().ifPresent(damage -> health.onDamage(slot, slot.engine(), damage));
+            slot.engine()
+                    .findBackgroundDamage()
+                    .ifPresent(damage -> storage.health().onDamage(slot, slot.engine(), damage));
         }
     }
 

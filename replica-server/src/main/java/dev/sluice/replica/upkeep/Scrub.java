@@ -1,15 +1,11 @@
 package dev.sluice.replica.upkeep;
 
-import dev.sluice.common.Gpid;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
-import dev.sluice.replica.log.MutationLog;
-import dev.sluice.replica.storage.EngineSlot;
-import dev.sluice.replica.storage.ReplicaHealth;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.replica.upkeep.NodeScrubs.State;
 import java.nio.file.Path;
@@ -26,15 +22,12 @@ public final class Scrub {
 
     private static final long SAVE_MS = 5_000;
 
-    private final Gpid gpid;
+    private final ReplicaStorage storage;
     private final EventLoop loop;
     private final Executor maintenance;
     private final FileSystem files;
     private final Path path;
     private final NodeScrubs node;
-    private final EngineSlot slot;
-    private final MutationLog log;
-    private final ReplicaHealth health;
     private final long openedAtMs;
 
     private volatile ScrubProgress progress = ScrubProgress.NONE;
@@ -55,15 +48,12 @@ public final class Scrub {
     private long saveAtMs;
 
     Scrub(NodeScrubs node, ReplicaStorage storage) {
-        this.gpid = storage.gpid();
+        this.storage = storage;
         this.loop = storage.loop();
         this.maintenance = storage.pool();
         this.files = storage.services().files();
         this.path = storage.directory().scrub();
         this.node = node;
-        this.slot = storage.slot();
-        this.log = storage.log();
-        this.health = storage.health();
         this.openedAtMs = loop.nowMs();
         this.notBeforeMs = openedAtMs;
         this.saveAtMs = openedAtMs;
@@ -86,14 +76,14 @@ public final class Scrub {
         isRequested = true;
         startsOver = true;
         pass = null;
-        node.setResult(gpid, State.RUNNING, "");
+        node.setResult(storage.gpid(), State.RUNNING, "");
         if (closed) {
             end(State.FAILED, "the replica was closed");
         }
     }
 
     void onTick(boolean member) {
-        isMember = member && !slot.isVacant();
+        isMember = member && !storage.slot().isVacant();
         advance();
     }
 
@@ -106,7 +96,7 @@ public final class Scrub {
         if (isBusy || closed) {
             return;
         }
-        String damage = health.engineDamage();
+        String damage = storage.health().engineDamage();
         if (!isLoaded && (isMember || !damage.isEmpty())) {
             load();
         } else if (!damage.isEmpty()) {
@@ -115,7 +105,7 @@ public final class Scrub {
         } else if (!isMember) {
             end(State.FAILED, "the replica is not a member of its partition");
             // A learner may get another engine, whose files have other numbers.
-            startsOver |= slot.isVacant();
+            startsOver |= storage.slot().isVacant();
         } else if (!progress.equals(saved) && (pass == null || loop.nowMs() >= saveAtMs)) {
             save();
         } else if (!isRequested && pass == null && !isDue()) {
@@ -176,9 +166,9 @@ public final class Scrub {
         if (pass == null) {
             pass = new ScrubPass(
                     files,
-                    slot.watched(),
-                    log,
-                    slot.engine().appliedDecree(),
+                    storage.slot().watched(),
+                    storage.log(),
+                    storage.slot().engine().appliedDecree(),
                     startsOver ? 0 : progress.verifiedFile());
             startsOver = false;
             isDamageRecorded = false;
@@ -205,7 +195,7 @@ public final class Scrub {
             return;
         }
         if (isComplete) {
-            LOG.info("{}: scrub completed, no corruption found", gpid);
+            LOG.info("{}: scrub completed, no corruption found", storage.gpid());
             progress = new ScrubProgress(loop.wallMs(), 0, 0);
             node.onCompleted();
             end(State.INTACT, "");
@@ -219,7 +209,7 @@ public final class Scrub {
         if (!stepped.equals(pass)) {
             return;
         }
-        LOG.warn("{}: the scrub failed", gpid, failure);
+        LOG.warn("{}: the scrub failed", storage.gpid(), failure);
         notBeforeMs = loop.nowMs() + DELAY_MS;
         String message = String.valueOf(failure.getMessage());
         boolean isLogCorrupt = failure instanceof LogException && !FileDescriptorBudget.isExhaustion(failure);
@@ -227,13 +217,13 @@ public final class Scrub {
                 isLogCorrupt || (failure instanceof EngineException e && e.kind() == EngineException.Kind.DAMAGE);
         end(isCorrupt ? State.CORRUPT : State.FAILED, message);
         if (isLogCorrupt) {
-            health.onLogDamage(message);
+            storage.health().onLogDamage(message);
         }
     }
 
     private void end(State state, String message) {
         if (isRequested) {
-            node.setResult(gpid, state, message);
+            node.setResult(storage.gpid(), state, message);
         }
         isRequested = false;
         pass = null;

@@ -95,8 +95,8 @@ final class LearnerTest {
                 lastAppend = append.sequence();
             } else if (effect instanceof Effect.Commit commit) {
                 committed.add(commit.mutation());
-            } else if (effect instanceof Effect.RequestCatchUp ask) {
-                asked.add(ask.ask());
+            } else if (effect instanceof Effect.RequestCatchUp catchUp) {
+                asked.add(catchUp.catchUp());
             } else if (effect instanceof Effect.Answer answer) {
                 answers.add(answer.answer().outcome());
             }

@@ -157,9 +157,9 @@ class RoleTransitionsTest {
         events.put("answer, lost", role -> role.onPrepareAnswer(OTHER, answer(Outcome.LOST), 10));
         events.put("log read", role -> role.onLogRead(OTHER, 1, List.of(), 10));
         events.put("log written", role -> role.onLogWritten(100, 10));
-        events.put("asked to teach", role -> role.onLearnRequest(1, ask(2, false), 10));
-        events.put("asked for a checkpoint", role -> role.onLearnRequest(1, ask(0, true), 10));
-        events.put("taught", role -> role.onLogSentToLearner(ask(2, false), 3, true, 10));
+        events.put("asked to teach", role -> role.onLearnRequest(1, catchUp(2, false), 10));
+        events.put("asked for a checkpoint", role -> role.onLearnRequest(1, catchUp(0, true), 10));
+        events.put("taught", role -> role.onLogSentToLearner(catchUp(2, false), 3, true, 10));
         events.put("learned the log", role -> role.onLearned(8, new LearnAnswer.Log(List.of(mutation(3, 5)), 0), 10));
         events.put("learned a checkpoint", role -> role.onLearned(8, new LearnAnswer.Installed(9), 10));
         events.put("learned nothing", role -> role.onLearned(8, new LearnAnswer.Failed("no"), 10));
@@ -229,7 +229,7 @@ class RoleTransitionsTest {
         return new PrepareAnswer(1, outcome, new Ballot(5), 4, 2);
     }
 
-    private static CatchUpRequest ask(long committed, boolean needsCheckpoint) {
+    private static CatchUpRequest catchUp(long committed, boolean needsCheckpoint) {
         return new CatchUpRequest(THIRD, new Ballot(5), 0, 9, committed, needsCheckpoint, 0);
     }
 

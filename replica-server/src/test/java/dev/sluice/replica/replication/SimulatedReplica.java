@@ -249,33 +249,33 @@ final class SimulatedReplica implements Effect.Handler {
         if (asked == null) {
             return;
         }
-        CatchUpRequest ask = effect.ask();
+        CatchUpRequest catchUp = effect.catchUp();
         switch (effect.method()) {
             case REFUSE -> asked.accept(new LearnAnswer.Failed("refused"));
-            case PREPARES -> asked.accept(new LearnAnswer.Log(List.of(), ask.lastCommitted() + 1));
+            case PREPARES -> asked.accept(new LearnAnswer.Log(List.of(), catchUp.lastCommitted() + 1));
             case CHECKPOINT -> asked.accept(new LearnAnswer.Installed(applied()));
-            case LOG -> group.after(0, () -> sendLog(ask, asked));
+            case LOG -> group.after(0, () -> sendLog(catchUp, asked));
         }
     }
 
-    private void sendLog(CatchUpRequest ask, Consumer<LearnAnswer> asked) {
-        long upTo = Math.min(recentMutations.committed(), ask.lastCommitted() + 5);
-        if (!log.containsKey(ask.lastCommitted() + 1) || upTo <= ask.lastCommitted()) {
+    private void sendLog(CatchUpRequest catchUp, Consumer<LearnAnswer> asked) {
+        long upTo = Math.min(recentMutations.committed(), catchUp.lastCommitted() + 5);
+        if (!log.containsKey(catchUp.lastCommitted() + 1) || upTo <= catchUp.lastCommitted()) {
             asked.accept(new LearnAnswer.Installed(applied()));
             return;
         }
         List<Mutation> found = new ArrayList<>(
-                log.subMap(ask.lastCommitted() + 1, true, upTo, true).values());
+                log.subMap(catchUp.lastCommitted() + 1, true, upTo, true).values());
         boolean all = upTo == recentMutations.committed();
         asked.accept(new LearnAnswer.Log(found, all ? upTo + 1 : 0));
-        perform(role.onLogSentToLearner(ask, upTo, all, group.nowMs));
+        perform(role.onLogSentToLearner(catchUp, upTo, all, group.nowMs));
     }
 
     @Override
     public void requestCatchUp(Effect.RequestCatchUp effect) {
         SimulatedReplica primary = group.nodeAt(effect.primary());
         int mine = incarnation;
-        long learnId = effect.ask().learnId();
+        long learnId = effect.catchUp().learnId();
         boolean[] answered = new boolean[1];
         group.deliver(address, primary, () -> {
             long token = ++primary.tokens;
@@ -288,7 +288,7 @@ final class SimulatedReplica implements Effect.Handler {
                             learned(learnId, answer, checkpoint);
                         }
                     }));
-            primary.perform(primary.role.onLearnRequest(token, effect.ask(), group.nowMs));
+            primary.perform(primary.role.onLearnRequest(token, effect.catchUp(), group.nowMs));
         });
         group.after(500, () -> {
             if (alive && incarnation == mine && !answered[0]) {
