@@ -126,10 +126,10 @@ final class OneboxCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void awaitReady(OneboxLayout layout, Readiness.AbortCheck<IOException> hope) throws IOException {
+    private void awaitReady(OneboxLayout layout, Readiness.AbortCheck<IOException> abortCheck) throws IOException {
         try (SluiceClient client =
                 SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withAdminTimeoutMs(2_000))) {
-            if (Readiness.isUnderRecovery(client, READY_TIMEOUT_MS, hope)) {
+            if (Readiness.isUnderRecovery(client, READY_TIMEOUT_MS, abortCheck)) {
                 String servers =
                         layout.replicaServers().stream().map(HostPort::toString).collect(Collectors.joining(","));
                 spec.commandLine()
@@ -137,12 +137,12 @@ final class OneboxCommand implements Callable<Integer> {
                         .println("The meta servers are waiting for recovery: run 'recover -s " + servers
                                 + "' in the shell");
                 spec.commandLine().getErr().flush();
-                while (Readiness.isUnderRecovery(client, READY_TIMEOUT_MS, hope)) {
+                while (Readiness.isUnderRecovery(client, READY_TIMEOUT_MS, abortCheck)) {
                     LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
                 }
             }
-            Readiness.await(client, layout.replicaServers().size(), READY_TIMEOUT_MS, hope);
-            Readiness.awaitNewestFormat(client, FORMAT_TIMEOUT_MS, hope).ifPresent(format -> {
+            Readiness.await(client, layout.replicaServers().size(), READY_TIMEOUT_MS, abortCheck);
+            Readiness.awaitNewestFormat(client, FORMAT_TIMEOUT_MS, abortCheck).ifPresent(format -> {
                 spec.commandLine()
                         .getErr()
                         .println("Newer features are unavailable because the cluster uses format version " + format);

@@ -156,15 +156,15 @@ public final class InputOptions {
         if (format != null) {
             return Optional.of(RowFormat.ofWord(format));
         }
-        List<Path> untold = new ArrayList<>();
+        List<Path> withoutFormat = new ArrayList<>();
         for (Path input : inputs) {
             if (!Files.isDirectory(input) && !RowReaders.hasFormatInName(input) && !RowReaders.isParquet(input)) {
-                untold.add(input);
+                withoutFormat.add(input);
             }
         }
         // Several files without a format extension may be parts of one file; their format is detected from content.
-        if (untold.size() == 1 || untold.contains(Path.of("-"))) {
-            untold.forEach(RowReaders::formatOfName);
+        if (withoutFormat.size() == 1 || withoutFormat.contains(Path.of("-"))) {
+            withoutFormat.forEach(RowReaders::formatOfName);
         }
         return Optional.empty();
     }

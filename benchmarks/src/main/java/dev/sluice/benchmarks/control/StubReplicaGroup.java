@@ -27,7 +27,7 @@ final class StubReplicaGroup {
 
     private final StubbedCluster cluster;
     private final Map<HostPort, MemberLoadState> members = new LinkedHashMap<>();
-    private PartitionDirective told = new PartitionDirective();
+    private PartitionDirective lastDirective = new PartitionDirective();
     private @Nullable LoadDirective load;
     private long downloading;
     private long publishing;
@@ -41,7 +41,7 @@ final class StubReplicaGroup {
 
     /** Handles a directive delivered to the primary. */
     void onDirective(PartitionDirective directive) {
-        told = directive;
+        lastDirective = directive;
         load = directive.isSetLoad() ? directive.getLoad() : null;
         LoadDirective wanted = load;
         if (wanted == null) {
@@ -91,7 +91,7 @@ final class StubReplicaGroup {
         state.setChangeSequence(++changes);
         state.setIncarnation(1);
         members.put(member, state);
-        cluster.node(primary()).report(told);
+        cluster.node(primary()).report(lastDirective);
     }
 
     /** Adds the group's load state to the primary's report. */
@@ -99,20 +99,20 @@ final class StubReplicaGroup {
         LoadDirective wanted = load;
         report.setPublishedLoadId(published);
         if (wanted != null) {
-            PartitionLoadReport said = new PartitionLoadReport();
-            said.setLoadId(wanted.getLoadId());
-            said.setMembers(new LinkedHashMap<>());
-            members.forEach((member, state) -> said.getMembers().put(Wire.address(member), state.deepCopy()));
-            report.setLoad(said);
+            PartitionLoadReport loadReport = new PartitionLoadReport();
+            loadReport.setLoadId(wanted.getLoadId());
+            loadReport.setMembers(new LinkedHashMap<>());
+            members.forEach((member, state) -> loadReport.getMembers().put(Wire.address(member), state.deepCopy()));
+            report.setLoad(loadReport);
         }
     }
 
     private HostPort primary() {
-        return Wire.hostPort(told.getPrimary());
+        return Wire.hostPort(lastDirective.getPrimary());
     }
 
     private List<HostPort> members() {
-        List<HostPort> all = new ArrayList<>(Wire.hostPorts(told.getSecondaries()));
+        List<HostPort> all = new ArrayList<>(Wire.hostPorts(lastDirective.getSecondaries()));
         all.add(primary());
         return all;
     }

@@ -36,7 +36,7 @@ final class StubReplicaServer implements NodeStream.Node {
     private final StubbedCluster cluster;
     private final HostPort self;
     private final NodeStream stream;
-    private final Map<Gpid, PartitionDirective> told = new TreeMap<>();
+    private final Map<Gpid, PartitionDirective> lastDirectives = new TreeMap<>();
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int slotsInUse;
 
@@ -75,12 +75,12 @@ final class StubReplicaServer implements NodeStream.Node {
     @Override
     public CompletableFuture<List<ReplicaReport>> reports() {
         return CompletableFuture.completedFuture(
-                told.values().stream().map(this::reportOf).toList());
+                lastDirectives.values().stream().map(this::reportOf).toList());
     }
 
     @Override
     public void onDirective(PartitionDirective directive) {
-        PartitionDirective before = told.put(Wire.gpid(directive.getGpid()), directive);
+        PartitionDirective before = lastDirectives.put(Wire.gpid(directive.getGpid()), directive);
         if (directive.equals(before)) {
             return;
         }
@@ -102,12 +102,12 @@ final class StubReplicaServer implements NodeStream.Node {
 
     @Override
     public List<DiskReport> disks() {
-        return List.of(new DiskReport("one", "/", DISK_BYTES, DISK_BYTES, told.size()));
+        return List.of(new DiskReport("one", "/", DISK_BYTES, DISK_BYTES, lastDirectives.size()));
     }
 
     /** Sends a replica's current state to the leader. */
     void report(PartitionDirective directive) {
-        stream.onReport(reportOf(told.getOrDefault(Wire.gpid(directive.getGpid()), directive)));
+        stream.onReport(reportOf(lastDirectives.getOrDefault(Wire.gpid(directive.getGpid()), directive)));
     }
 
     private ReplicaReport reportOf(PartitionDirective directive) {

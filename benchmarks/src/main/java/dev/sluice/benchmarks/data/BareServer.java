@@ -29,26 +29,26 @@ final class BareServer {
         try (channel) {
             while (channel.read(in) >= 0) {
                 in.flip();
-                long owed = takeRequests();
+                long pendingReplies = takeRequests();
                 in.compact();
-                reply(owed);
+                reply(pendingReplies);
             }
         }
     }
 
     /** Consumes the buffered input, and returns the total reply size of the requests that it completes. */
     private long takeRequests() {
-        long owed = 0;
+        long pendingReplies = 0;
         while (true) {
             int skipped = Math.min(requestBytesLeft, in.remaining());
             in.position(in.position() + skipped);
             requestBytesLeft -= skipped;
             if (requestBytesLeft == 0) {
-                owed += replyBytesAsked;
+                pendingReplies += replyBytesAsked;
                 replyBytesAsked = 0;
             }
             if (in.remaining() < HEAD_BYTES) {
-                return owed;
+                return pendingReplies;
             }
             requestBytesLeft = in.getInt() - HEAD_BYTES;
             replyBytesAsked = in.getInt();

@@ -135,8 +135,8 @@ public final class TlsBenchmark implements Callable<Integer> {
                         RpcHandlers.Access.CLIENTS,
                         (caller, header, command, responder) -> responder.reply(WireString.of(command.getCmd())));
         ServerTlsMode port = new ServerTlsMode(tls, false, false, false);
-        PortServices faces = new PortServices(null, code -> RpcMeter.NONE, port, null);
-        return NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT, faces);
+        PortServices portServices = new PortServices(null, code -> RpcMeter.NONE, port, null);
+        return NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT, portServices);
     }
 
     private static TlsSettings issue(Path directory) throws Exception {

@@ -54,8 +54,8 @@ final class CsvInputTest {
 
         PlainBuild.main(new String[] {input.file().toString(), files.toString(), "4", report.toString()});
 
-        Properties said = ReportFile.read(report);
-        assertThat(ReportFile.number(said, "rows")).isEqualTo(ROWS);
+        Properties properties = ReportFile.read(report);
+        assertThat(ReportFile.number(properties, "rows")).isEqualTo(ROWS);
         int rows = 0;
         for (int i = 0; i < 4; i++) {
             List<byte[]> keys = keys(files.resolve(i + ".rows"));

@@ -99,8 +99,8 @@ public final class PegasusMetricsRoute {
         try {
             wanted = Filter.of(query.parameters());
         } catch (IllegalArgumentException e) {
-            RouteResponse told = RouteResponse.json(Map.of("error_message", String.valueOf(e.getMessage())));
-            return new RouteResponse(400, told.contentType(), told.body(), told.headers());
+            RouteResponse errorResponse = RouteResponse.json(Map.of("error_message", String.valueOf(e.getMessage())));
+            return new RouteResponse(400, errorResponse.contentType(), errorResponse.body(), errorResponse.headers());
         }
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("cluster", server.cluster().get());

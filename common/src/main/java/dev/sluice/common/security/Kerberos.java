@@ -67,8 +67,8 @@ public final class Kerberos {
     }
 
     /** Evaluates the client's response and returns the next challenge, or null if there is none. */
-    public byte @Nullable [] take(SaslServer server, byte[] said) throws SaslException {
-        return inService(() -> server.evaluateResponse(said));
+    public byte @Nullable [] take(SaslServer server, byte[] clientToken) throws SaslException {
+        return inService(() -> server.evaluateResponse(clientToken));
     }
 
     /** Returns an authenticated client's name; see {@link SecurityOptions#NAME_MAPPING}. */

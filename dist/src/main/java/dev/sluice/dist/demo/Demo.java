@@ -148,15 +148,15 @@ final class Demo {
             LoadStatus status = admin.queryBulkLoad(APP);
             while (!status.isEnded()) {
                 long done = bytes * status.downloadPercent() / 100;
-                String said = status.status() + " " + status.hint();
+                String statusText = status.status() + " " + status.hint();
                 line.add(Math.max(0, done - shown));
                 shown = Math.max(done, shown);
-                if (!said.equals(lastSaid)) {
-                    lastSaid = said;
+                if (!statusText.equals(lastSaid)) {
+                    lastSaid = statusText;
                     quietSinceNanos = System.nanoTime();
                 } else if (secondsSince(quietSinceNanos) > STALL_WARNING_S) {
                     quietSinceNanos = System.nanoTime();
-                    printLine("The load has made no progress for %d s: %s", STALL_WARNING_S, said);
+                    printLine("The load has made no progress for %d s: %s", STALL_WARNING_S, statusText);
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
                 status = admin.queryBulkLoad(APP);

@@ -38,14 +38,14 @@ public final class Readiness {
         await(client, replicaServers, timeoutMs, () -> {});
     }
 
-    /** Waits until the cluster is ready, or until {@code hope} throws. */
+    /** Waits until the cluster is ready, or until {@code abortCheck} throws. */
     public static <E extends Exception> void await(
-            SluiceClient client, int replicaServers, int timeoutMs, AbortCheck<E> hope) throws E {
+            SluiceClient client, int replicaServers, int timeoutMs, AbortCheck<E> abortCheck) throws E {
         AdminClient admin = client.admin();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         String missing = missing(admin, replicaServers);
         while (!missing.isEmpty()) {
-            hope.check();
+            abortCheck.check();
             if (System.nanoTime() > deadline) {
                 throw new IllegalStateException("the cluster is not ready after " + timeoutMs + " ms: " + missing);
             }
@@ -57,12 +57,12 @@ public final class Readiness {
         for (AppInfo app : apps) {
             CompletableFuture<Void> healthy = client.adminAsync().awaitHealthy(app.getAppName(), left);
             while (!healthy.isDone()) {
-                hope.check();
+                abortCheck.check();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             }
             ClientException.await(healthy);
         }
-        hope.check();
+        abortCheck.check();
     }
 
     /**
@@ -70,10 +70,10 @@ public final class Readiness {
      * Otherwise returns what blocks the upgrade, after the timeout or immediately if it is the {@code raise_format} option.
      */
     public static <E extends Exception> Optional<String> awaitNewestFormat(
-            SluiceClient client, int timeoutMs, AbortCheck<E> hope) throws E {
+            SluiceClient client, int timeoutMs, AbortCheck<E> abortCheck) throws E {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         while (true) {
-            hope.check();
+            abortCheck.check();
             String format = checkFormat(client.admin());
             if (format.equals(Integer.toString(FormatVersions.NEWEST))) {
                 return Optional.empty();
@@ -99,12 +99,12 @@ public final class Readiness {
         return isUnderRecovery(client, timeoutMs, () -> {});
     }
 
-    /** Returns true if the meta servers are waiting for {@code recover}. Aborts if {@code hope} throws. */
-    public static <E extends Exception> boolean isUnderRecovery(SluiceClient client, int timeoutMs, AbortCheck<E> hope)
-            throws E {
+    /** Returns true if the meta servers are waiting for {@code recover}. Aborts if {@code abortCheck} throws. */
+    public static <E extends Exception> boolean isUnderRecovery(
+            SluiceClient client, int timeoutMs, AbortCheck<E> abortCheck) throws E {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         while (System.nanoTime() < deadline) {
-            hope.check();
+            abortCheck.check();
             try {
                 client.admin().listNodes();
                 return false;

@@ -131,9 +131,10 @@ class HttpEndpointsTest {
                         "rdb_estimated_keys", rows -> assertThat(rows).isPositive());
 
         Map<String, Double> counters = new TreeMap<>();
-        JsonNode told = JSON.readTree(
+        JsonNode responseJson = JSON.readTree(
                 client.admin().remoteCommand(replica, "perf-counters-by-substr", List.of("@", "replica*")));
-        told.get("counters")
+        responseJson
+                .get("counters")
                 .forEach(counter -> counters.put(
                         counter.get("name").asText(), counter.get("value").asDouble()));
         assertThat(counters)

@@ -195,7 +195,7 @@ class ConformanceTest {
             expected.add("from=right");
         }
         List<String> missing = expected.stream()
-                .filter(word -> reply.stream().noneMatch(said -> fits(word, said)))
+                .filter(word -> reply.stream().noneMatch(actualText -> fits(word, actualText)))
                 .toList();
         assertThat(missing)
                 .as("%s:%s, %s: %s -> %s", file, line.number(), each.title(), line.request(), reply)
@@ -203,13 +203,13 @@ class ConformanceTest {
     }
 
     // Matches an identical word, or a number within the range name=from..to.
-    private static boolean fits(String expected, String said) {
+    private static boolean fits(String expected, String actualText) {
         int dots = expected.indexOf("..");
         int equals = expected.indexOf('=');
-        if (dots < 0 || equals < 0 || !said.startsWith(expected.substring(0, equals + 1))) {
-            return expected.equals(said);
+        if (dots < 0 || equals < 0 || !actualText.startsWith(expected.substring(0, equals + 1))) {
+            return expected.equals(actualText);
         }
-        long number = Long.parseLong(said.substring(equals + 1));
+        long number = Long.parseLong(actualText.substring(equals + 1));
         return number >= Long.parseLong(expected.substring(equals + 1, dots))
                 && number <= Long.parseLong(expected.substring(dots + 2));
     }

@@ -103,7 +103,7 @@ final class ProtocolFuzz {
         MemoryWatch memory = new MemoryWatch();
         long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Long.getLong("sluice.fuzz.ms", 5_000L));
         int sent = 0;
-        ListAppender<ILoggingEvent> said = new ListAppender<>() {
+        ListAppender<ILoggingEvent> logEvents = new ListAppender<>() {
             @Override
             protected void append(ILoggingEvent event) {
                 if (event.getLevel().isGreaterOrEqual(Level.ERROR)) {
@@ -111,9 +111,9 @@ final class ProtocolFuzz {
                 }
             }
         };
-        said.start();
+        logEvents.start();
         Logger log = (Logger) LoggerFactory.getLogger("dev.sluice");
-        log.addAppender(said);
+        log.addAppender(logEvents);
         try (RawConnection steady = new RawConnection(steadyApp.primary(0))) {
             while (System.nanoTime() < endNanos || next < rpcs.size()) {
                 HostPort server = servers.get(random.nextInt(servers.size()));
@@ -126,12 +126,12 @@ final class ProtocolFuzz {
             }
             assertStillServing(steady);
         } finally {
-            log.detachAppender(said);
+            log.detachAppender(logEvents);
             for (RawConnection each : victims.values()) {
                 each.close();
             }
         }
-        assertThat(said.list.stream().map(ProtocolFuzz::described))
+        assertThat(logEvents.list.stream().map(ProtocolFuzz::described))
                 .as("exceptions that escaped from what serves requests, seed %s", seed)
                 .isEmpty();
         for (HostPort server : servers) {

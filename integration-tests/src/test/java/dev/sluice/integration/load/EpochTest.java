@@ -343,13 +343,13 @@ final class EpochTest {
     }
 
     private static String shell(String command) {
-        StringWriter said = new StringWriter();
+        StringWriter printed = new StringWriter();
         int code = new CommandLine(new ShellCommand())
-                .setOut(new PrintWriter(said, true))
-                .setErr(new PrintWriter(said, true))
+                .setOut(new PrintWriter(printed, true))
+                .setErr(new PrintWriter(printed, true))
                 .execute("-m", cluster.metaServer().toString(), "-c", command);
-        assertThat(code).as(said.toString()).isZero();
-        return said.toString();
+        assertThat(code).as(printed.toString()).isZero();
+        return printed.toString();
     }
 
     @Test
@@ -370,13 +370,13 @@ final class EpochTest {
         cluster.create(app, 1);
         String meta = cluster.onebox().layout().metaServers().get(0).toString();
         for (String write : List.of("set a b c", "del a b", "multi_set a b c", "multi_del a b")) {
-            StringWriter said = new StringWriter();
+            StringWriter printed = new StringWriter();
             int code = new CommandLine(new ShellCommand())
-                    .setErr(new PrintWriter(said, true))
+                    .setErr(new PrintWriter(printed, true))
                     .execute("-m", meta, "-c", "use " + app + " --epoch 17", "-c", write);
 
             assertThat(code).isOne();
-            assertThat(said.toString())
+            assertThat(printed.toString())
                     .startsWith("ERROR: ")
                     .contains("write through a handle without an epoch")
                     .hasLineCount(1);

@@ -99,9 +99,9 @@ final class NetworkNamespaces implements AutoCloseable {
                 .redirectErrorStream(true)
                 .start();
         holders.add(holder);
-        String said = holder.inputReader(UTF_8).readLine();
-        if (!"held".equals(said)) {
-            throw new IOException("unshare --net: " + said);
+        String printed = holder.inputReader(UTF_8).readLine();
+        if (!"held".equals(printed)) {
+            throw new IOException("unshare --net: " + printed);
         }
         // Make sure that later commands can never affect the host's namespace.
         Path namespace = Path.of("/proc/" + holder.pid() + "/ns/net");
@@ -120,9 +120,9 @@ final class NetworkNamespaces implements AutoCloseable {
         words.addAll(List.of(command));
         Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
         try {
-            String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+            String printed = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
             if (!process.waitFor(COMMAND_S_MAX, TimeUnit.SECONDS) || process.exitValue() != 0) {
-                throw new IOException(String.join(" ", command) + ": " + said);
+                throw new IOException(String.join(" ", command) + ": " + printed);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

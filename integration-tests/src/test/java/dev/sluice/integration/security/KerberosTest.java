@@ -233,8 +233,8 @@ class KerberosTest {
                     new String[] {"GSSAPI"}, null, "sluice", "localhost", Map.of(Sasl.QOP, "auth"), null);
             NegotiationResponse answer = step(NegotiationStatus.SASL_INITIATE, sasl.evaluateChallenge(NOTHING));
             while (answer.getStatus() == NegotiationStatus.SASL_CHALLENGE) {
-                byte[] said = sasl.evaluateChallenge(answer.getMsg().bytes());
-                answer = step(NegotiationStatus.SASL_CHALLENGE_RESP, said == null ? NOTHING : said);
+                byte[] clientToken = sasl.evaluateChallenge(answer.getMsg().bytes());
+                answer = step(NegotiationStatus.SASL_CHALLENGE_RESP, clientToken == null ? NOTHING : clientToken);
             }
             return answer;
         });

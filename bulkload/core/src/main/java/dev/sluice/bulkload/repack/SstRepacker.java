@@ -34,22 +34,22 @@ public final class SstRepacker implements Repacker {
             StopSignal stop)
             throws SourceException, StoppedException, IOException {
         List<Path> written;
-        int told = 0;
+        int reported = 0;
         SstOptions options = new SstOptions(targetBytes, SstOptions.DEFAULTS.compression());
         try (SstMerge rows = new SstMerge(sources, keepsTombstones);
                 SstWriter writer = new SstWriter(number -> directory.resolve(Repacker.fileName(number)), options)) {
             for (long count = 1; rows.next(); count++) {
                 writer.add(rows.key(), rows.value());
-                for (; told < writer.finishedCount(); told++) {
-                    onWritten.accept(files.size(writer.finished(told)));
+                for (; reported < writer.finishedCount(); reported++) {
+                    onWritten.accept(files.size(writer.finished(reported)));
                 }
                 if (count % ROWS_BETWEEN_STOP_CHECKS == 0) {
                     stop.throwIfStopped();
                 }
             }
             written = writer.finish();
-            for (; told < written.size(); told++) {
-                onWritten.accept(files.size(written.get(told)));
+            for (; reported < written.size(); reported++) {
+                onWritten.accept(files.size(written.get(reported)));
             }
         } catch (SstException e) {
             if (e.isOfOverlap()) {

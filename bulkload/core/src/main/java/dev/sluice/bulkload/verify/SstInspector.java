@@ -127,13 +127,13 @@ final class SstInspector {
             throws SourceException, StoppedException, IOException {
         try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {
             TableRows rows = new TableRows(file);
-            long told = 0;
+            long reported = 0;
             while (rows.nextBlock()) {
                 stop.throwIfStopped();
                 checkBlock(rows, checker);
-                if (checker.rows() - told >= ROWS_BETWEEN_STOP_CHECKS) {
-                    told = checker.rows();
-                    onRows.accept(told);
+                if (checker.rows() - reported >= ROWS_BETWEEN_STOP_CHECKS) {
+                    reported = checker.rows();
+                    onRows.accept(reported);
                 }
             }
             return OptionalLong.of(checker.rows());

@@ -122,14 +122,14 @@ class StoppedRebuildTest {
     @ValueSource(booleans = {false, true})
     void aStoreFailureReportsWhichSetIsStoredIfKnown(boolean replaces) throws Exception {
         String notRead = "the new set was not written, and any previous set is unchanged";
-        Map<String, String> told = Map.of(
+        Map<String, String> messages = Map.of(
                 LOCATION.partitionPath(1),
                 notRead,
                 manifestOf(2, replaces),
                 replaces ? "the previous set is unchanged" : "no set was written",
                 LOCATION.infoPath(),
                 "the store may hold either");
-        for (String dying : told.keySet()) {
+        for (String dying : messages.keySet()) {
             InMemoryBlockStore inner = new InMemoryBlockStore();
             if (replaces) {
                 build(new FaultyBlockStore(inner), "old");
@@ -142,7 +142,7 @@ class StoppedRebuildTest {
             });
 
             assertThatThrownBy(() -> build(store, "new"))
-                    .hasMessageContaining(told.get(dying))
+                    .hasMessageContaining(messages.get(dying))
                     .hasMessageContaining("connection refused");
             assertThat(find(inner)).isEqualTo(replaces ? "old" : "none");
         }

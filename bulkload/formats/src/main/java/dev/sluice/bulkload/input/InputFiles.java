@@ -412,8 +412,8 @@ final class InputFiles implements BlockSource {
         ReadContext context =
                 new ReadContext(options, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
         if (first.equals(RowReaders.STANDARD_INPUT)) {
-            RowFormat told = format.isPresent() ? format.get() : RowReaders.formatOfName(first);
-            return RowReaders.open(told, new StoppableInput(System.in, stop), input.name(), 0, context);
+            RowFormat indicated = format.isPresent() ? format.get() : RowReaders.formatOfName(first);
+            return RowReaders.open(indicated, new StoppableInput(System.in, stop), input.name(), 0, context);
         }
         if (format.isPresent() && input.pieces().size() == 1) {
             return RowReaders.open(format.get(), first, context);

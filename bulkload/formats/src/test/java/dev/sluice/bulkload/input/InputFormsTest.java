@@ -159,18 +159,18 @@ class InputFormsTest {
                 about, new TreeMap<>(files), Optional.empty(), new ReadOptions(Columns.DEFAULTS, true), true, ROWS);
     }
 
-    private static Form refused(String about, String name, byte[] content, String... said) {
+    private static Form refused(String about, String name, byte[] content, String... messageParts) {
         return new Form(
                 about,
                 Map.of(name, content),
                 Optional.empty(),
                 new ReadOptions(Columns.DEFAULTS, true),
                 false,
-                List.of(said));
+                List.of(messageParts));
     }
 
-    private static Form refused(String about, String name, String content, String... said) {
-        return refused(about, name, content.getBytes(UTF_8), said);
+    private static Form refused(String about, String name, String content, String... messageParts) {
+        return refused(about, name, content.getBytes(UTF_8), messageParts);
     }
 
     static Stream<Form> encodingsAndLineEnds() {

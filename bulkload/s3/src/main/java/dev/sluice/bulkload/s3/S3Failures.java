@@ -246,10 +246,10 @@ final class S3Failures {
         String words = "no credentials for bucket '" + settings.bucket() + "': ";
         AwsServiceException answer = find(e, AwsServiceException.class);
         if (answer != null) {
-            String said = words + "the credentials service rejected the request (" + serverMessage(answer) + ")";
+            String description = words + "the credentials service rejected the request (" + serverMessage(answer) + ")";
             return isTransient(answer)
-                    ? new BlockStoreException(Kind.TRANSIENT, path + ": " + said, e)
-                    : permanent(path, said + ": correct the role or token of " + credentialsLocation(), e);
+                    ? new BlockStoreException(Kind.TRANSIENT, path + ": " + description, e)
+                    : permanent(path, description + ": correct the role or token of " + credentialsLocation(), e);
         }
         NoSuchFileException file = find(e, NoSuchFileException.class);
         if (file != null) {

@@ -53,7 +53,7 @@ public final class NettyRpcServer implements AutoCloseable {
     private final @Nullable Consumer<ChannelPipeline> http;
     private final ServerTlsMode tlsPort;
     private final @Nullable RpcAuthorizer guard;
-    private final @Nullable UnauthenticatedConnectionLimit strangers;
+    private final @Nullable UnauthenticatedConnectionLimit unauthenticatedLimit;
     private final RpcMemory memory;
     private final Channel listening;
     private final Future<?> stallChecks;
@@ -82,8 +82,8 @@ public final class NettyRpcServer implements AutoCloseable {
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
-            PortServices faces) {
-        return new NettyRpcServer(io, bindHost, port, handlers, identity, limits, faces, RpcMemory.ofHeap());
+            PortServices services) {
+        return new NettyRpcServer(io, bindHost, port, handlers, identity, limits, services, RpcMemory.ofHeap());
     }
 
     NettyRpcServer(
@@ -93,15 +93,15 @@ public final class NettyRpcServer implements AutoCloseable {
             RpcHandlers handlers,
             @Nullable Supplier<ServerIdentity> identity,
             RpcLimits limits,
-            PortServices faces,
+            PortServices services,
             RpcMemory memory) {
         this.memory = memory;
         this.helloDesk = identity == null ? null : new HelloHandshake(identity);
-        this.handlers = new HandlerTable(withHello(handlers, helloDesk != null), faces.meters());
-        this.http = faces.http();
-        this.tlsPort = faces.tls();
-        this.guard = faces.guard();
-        this.strangers = guard == null
+        this.handlers = new HandlerTable(withHello(handlers, helloDesk != null), services.meters());
+        this.http = services.http();
+        this.tlsPort = services.tls();
+        this.guard = services.guard();
+        this.unauthenticatedLimit = guard == null
                 ? null
                 : new UnauthenticatedConnectionLimit(guard.rules().strangersMax());
         this.limits = limits;
@@ -177,8 +177,8 @@ public final class NettyRpcServer implements AutoCloseable {
             if (tls != null) {
                 channel.pipeline().addLast(new TlsSniffer(tls, tlsPort, limits.connectTimeoutMs()));
             }
-            if (strangers != null) {
-                channel.pipeline().addLast(strangers.new Watch());
+            if (unauthenticatedLimit != null) {
+                channel.pipeline().addLast(unauthenticatedLimit.new Watch());
             }
             channel.pipeline()
                     .addLast(new FlushConsolidationHandler(FLUSH_AFTER_REPLIES, true))

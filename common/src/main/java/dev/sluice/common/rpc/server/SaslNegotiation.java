@@ -43,7 +43,7 @@ final class SaslNegotiation {
         if (expected == NegotiationStatus.INVALID || request.getStatus() != expected) {
             return fail("step " + request.getStatus() + " is out of order");
         }
-        byte[] said = request.getMsg().bytes();
+        byte[] clientToken = request.getMsg().bytes();
         try {
             return switch (expected) {
                 case SASL_LIST_MECHANISMS -> {
@@ -52,8 +52,8 @@ final class SaslNegotiation {
                             NegotiationStatus.SASL_LIST_MECHANISMS_RESP,
                             Kerberos.MECHANISM.getBytes(StandardCharsets.US_ASCII));
                 }
-                case SASL_SELECT_MECHANISMS -> select(new String(said, StandardCharsets.US_ASCII));
-                default -> exchange(said);
+                case SASL_SELECT_MECHANISMS -> select(new String(clientToken, StandardCharsets.US_ASCII));
+                default -> exchange(clientToken);
             };
         } catch (SaslException e) {
             return fail(String.valueOf(e.getMessage()));
@@ -68,16 +68,16 @@ final class SaslNegotiation {
         return reply(NegotiationStatus.SASL_SELECT_MECHANISMS_RESP, NOTHING);
     }
 
-    private NegotiationResponse exchange(byte[] said) throws SaslException {
+    private NegotiationResponse exchange(byte[] clientToken) throws SaslException {
         SaslServer server = sasl;
         if (server == null) {
             server = kerberos.begin();
             sasl = server;
         }
         expected = NegotiationStatus.SASL_CHALLENGE_RESP;
-        byte[] told = kerberos.take(server, said);
+        byte[] serverToken = kerberos.take(server, clientToken);
         if (!server.isComplete()) {
-            return reply(NegotiationStatus.SASL_CHALLENGE, told == null ? NOTHING : told);
+            return reply(NegotiationStatus.SASL_CHALLENGE, serverToken == null ? NOTHING : serverToken);
         }
         String shown = kerberos.nameOf(server);
         server.dispose();
@@ -86,7 +86,7 @@ final class SaslNegotiation {
         }
         name = shown;
         expected = NegotiationStatus.INVALID;
-        return reply(NegotiationStatus.SASL_SUCC, told == null ? NOTHING : told);
+        return reply(NegotiationStatus.SASL_SUCC, serverToken == null ? NOTHING : serverToken);
     }
 
     private NegotiationResponse fail(String why) {

@@ -138,7 +138,7 @@ public final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<
                 return;
             }
         }
-        notifyListener(heard -> heard.onFrame(frame));
+        notifyListener(currentListener -> currentListener.onFrame(frame));
     }
 
     public void onWritable() {
@@ -147,24 +147,24 @@ public final class ChannelStream<S extends TBase<?, ?>, T> implements RpcStream<
 
     /** Called when the connection was closed or could not be established. */
     public void onClosed(String why) {
-        String said;
+        String closeReason;
         synchronized (lock) {
             closed = true;
-            said = reason == null ? why : reason;
+            closeReason = reason == null ? why : reason;
             for (ByteBuf waiting = beforeConnected.poll(); waiting != null; waiting = beforeConnected.poll()) {
                 waiting.release();
             }
         }
-        notifyListener(heard -> heard.onClosed(said));
+        notifyListener(currentListener -> currentListener.onClosed(closeReason));
     }
 
     private void notifyListener(Call<T> call) {
-        RpcStream.Listener<T> heard = listener;
-        if (heard == null) {
+        RpcStream.Listener<T> currentListener = listener;
+        if (currentListener == null) {
             return;
         }
         try {
-            call.on(heard);
+            call.on(currentListener);
         } catch (RuntimeException | Error e) {
             LOG.error("{}: a listener failed; the stream is closed", name, e);
             close("listener failed: " + e);

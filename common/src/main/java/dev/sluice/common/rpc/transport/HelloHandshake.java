@@ -45,11 +45,11 @@ public final class HelloHandshake {
 
     /** Replies to a hello and returns the peer; null if the hello was rejected. */
     public @Nullable Peer receive(Hello hello, Responder<HelloReply> responder) {
-        String said = hello.getClusterId() == null ? "" : hello.getClusterId();
+        String peerClusterId = hello.getClusterId() == null ? "" : hello.getClusterId();
         Optional<HostPort> from = Wire.find(hello.getSender());
         Refusal refusal = from.isEmpty()
                 ? Refusal.NO_SENDER
-                : refusal(FormatVersions.announced(hello.getFormatVersion(), hello.getNewestFormat()), said);
+                : refusal(FormatVersions.announced(hello.getFormatVersion(), hello.getNewestFormat()), peerClusterId);
         responder.reply(
                 new HelloReply(Wire.error(refusal.error()), identity.get().format(), clusterId(), refusal.hint())
                         .setNewestFormat(FormatVersions.NEWEST));
@@ -57,7 +57,7 @@ public final class HelloHandshake {
             LOG.warn("Handshake from {} refused: {}", hello.getSender(), refusal.hint());
             return null;
         }
-        return new Peer(said, from.get(), hello.getIncarnation());
+        return new Peer(peerClusterId, from.get(), hello.getIncarnation());
     }
 
     /** Validates the reply to our hello. Returns the error, or null on success. */
@@ -66,22 +66,23 @@ public final class HelloHandshake {
         if (!error.isOk()) {
             return new RpcException(error, "handshake refused: " + reply.getHint());
         }
-        String said = reply.getClusterId() == null ? "" : reply.getClusterId();
-        Refusal refusal = refusal(FormatVersions.announced(reply.getFormatVersion(), reply.getNewestFormat()), said);
+        String peerClusterId = reply.getClusterId() == null ? "" : reply.getClusterId();
+        Refusal refusal =
+                refusal(FormatVersions.announced(reply.getFormatVersion(), reply.getNewestFormat()), peerClusterId);
         return refusal.error().isOk() ? null : new RpcException(refusal.error(), refusal.hint());
     }
 
-    private Refusal refusal(FormatVersions formats, String clusterIdSaid) {
+    private Refusal refusal(FormatVersions formats, String peerClusterId) {
         ServerIdentity own = identity.get();
         String unreadable = FormatVersions.writing(own.format()).refusal(formats);
         if (unreadable != null) {
             return new Refusal(ErrorCode.ERR_VERSION_OUTDATED, unreadable);
         }
-        boolean bothKnow = !clusterIdSaid.isEmpty() && !own.clusterId().isEmpty();
-        return bothKnow && !clusterIdSaid.equals(own.clusterId())
+        boolean bothKnow = !peerClusterId.isEmpty() && !own.clusterId().isEmpty();
+        return bothKnow && !peerClusterId.equals(own.clusterId())
                 ? new Refusal(
                         ErrorCode.ERR_CLUSTER_NOT_FOUND,
-                        "the server belongs to cluster '" + clusterIdSaid + "', expected '" + own.clusterId() + "'")
+                        "the server belongs to cluster '" + peerClusterId + "', expected '" + own.clusterId() + "'")
                 : Refusal.NONE;
     }
 

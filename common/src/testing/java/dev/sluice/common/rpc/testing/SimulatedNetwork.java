@@ -218,12 +218,12 @@ public final class SimulatedNetwork {
         return repeated;
     }
 
-    void onBreak(HostPort from, HostPort to, Runnable told) {
-        route(from, to).onBreak.add(told);
+    void onBreak(HostPort from, HostPort to, Runnable callback) {
+        route(from, to).onBreak.add(callback);
     }
 
-    void forget(HostPort from, HostPort to, Runnable told) {
-        route(from, to).onBreak.remove(told);
+    void forget(HostPort from, HostPort to, Runnable callback) {
+        route(from, to).onBreak.remove(callback);
     }
 
     /** Sends a stream frame, which arrives in order however late. A loss breaks the connection. */

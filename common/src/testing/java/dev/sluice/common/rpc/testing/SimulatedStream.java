@@ -106,9 +106,9 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
                 other().deliver(copied);
                 if (underWay == FRAMES_UNDER_WAY_MAX - 1) {
                     host.execute(() -> {
-                        RpcStream.Listener<T> heard = listener;
-                        if (heard != null && !closed) {
-                            heard.onWritable();
+                        RpcStream.Listener<T> currentListener = listener;
+                        if (currentListener != null && !closed) {
+                            currentListener.onWritable();
                         }
                     });
                 }
@@ -141,12 +141,12 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
         private void deliver(T frame) {
             network.trace(peer + " > " + self + " " + rpc.taskCode());
             host.execute(() -> {
-                RpcStream.Listener<T> heard = listener;
-                if (heard == null || closed) {
+                RpcStream.Listener<T> currentListener = listener;
+                if (currentListener == null || closed) {
                     return;
                 }
                 try {
-                    heard.onFrame(frame);
+                    currentListener.onFrame(frame);
                 } catch (RuntimeException e) {
                     network.failed(e);
                     close();
@@ -161,9 +161,9 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
             toldClosed = true;
             host.execute(() -> {
                 closed = true;
-                RpcStream.Listener<T> heard = listener;
-                if (heard != null) {
-                    heard.onClosed(why);
+                RpcStream.Listener<T> currentListener = listener;
+                if (currentListener != null) {
+                    currentListener.onClosed(why);
                 }
             });
         }

@@ -169,11 +169,11 @@ public record AppLoad(
 
     /** Handles an operator's pause, restart or cancel. {@code appName} is used in the refusal message. */
     public LoadCommandResult decide(AppEvent.Kind control, String appName) {
-        PhaseTransition ruling = phase.on(AppEvent.of(control));
-        if (ruling instanceof PhaseTransition.Go go) {
+        PhaseTransition transition = phase.on(AppEvent.of(control));
+        if (transition instanceof PhaseTransition.Go go) {
             return LoadCommandResult.accept(List.of(new Moved(go.next())));
         }
-        if (ruling instanceof PhaseTransition.Refuse refusal) {
+        if (transition instanceof PhaseTransition.Refuse refusal) {
             if (!phase.isLoading()) {
                 return LoadCommandResult.refuse(refusal.code(), "app(" + appName + ") is not executing bulk load");
             }

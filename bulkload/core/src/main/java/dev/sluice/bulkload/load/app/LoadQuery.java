@@ -286,11 +286,11 @@ public final class LoadQuery {
     }
 
     private void addReplicas(
-            List<String> parts, AppLoad load, PartitionLoad partition, Map<HostPort, MemberReport> heard) {
+            List<String> parts, AppLoad load, PartitionLoad partition, Map<HostPort, MemberReport> memberReports) {
         Set<HostPort> replicas = new TreeSet<>(partition.members());
-        replicas.addAll(heard.keySet());
+        replicas.addAll(memberReports.keySet());
         for (HostPort replica : replicas) {
-            MemberReport report = heard.get(replica);
+            MemberReport report = memberReports.get(replica);
             if (!live.test(replica)) {
                 parts.add(replica + " is dead");
             } else if (report == null || report.loadId() != load.loadId()) {

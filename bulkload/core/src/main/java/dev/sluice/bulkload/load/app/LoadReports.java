@@ -97,26 +97,26 @@ public final class LoadReports {
 
     /** Returns the member's latest report, or null if there is none. */
     public @Nullable MemberReport find(int index, HostPort member) {
-        ReceivedReport heard = byPartition.get(index);
-        return heard == null ? null : heard.members.get(member);
+        ReceivedReport received = byPartition.get(index);
+        return received == null ? null : received.members.get(member);
     }
 
     /** Returns the latest reports of a partition, sorted by member. */
     public Map<HostPort, MemberReport> of(int index) {
-        ReceivedReport heard = byPartition.get(index);
-        return heard == null ? Map.of() : heard.members;
+        ReceivedReport received = byPartition.get(index);
+        return received == null ? Map.of() : received.members;
     }
 
     boolean allStaged(AppLoad load, int index) {
         PartitionLoad partition = load.partitions().get(index);
         ManifestPin pin = partition.pin();
-        ReceivedReport heard = byPartition.get(index);
-        if (pin == null || heard == null || !heard.ballot.equals(partition.ballot())) {
+        ReceivedReport received = byPartition.get(index);
+        if (pin == null || received == null || !received.ballot.equals(partition.ballot())) {
             return false;
         }
         LoadOrder order = load.order(index);
         return partition.members().stream().allMatch(member -> {
-            MemberReport report = heard.members.get(member);
+            MemberReport report = received.members.get(member);
             return report != null
                     && report.loadId() == loadId
                     && report.isReadyToPublish()
@@ -131,12 +131,12 @@ public final class LoadReports {
     }
 
     private boolean allMembersMatch(int index, PartitionLoad partition, Predicate<MemberReport> what) {
-        ReceivedReport heard = byPartition.get(index);
-        if (heard == null || !heard.ballot.equals(partition.ballot())) {
+        ReceivedReport received = byPartition.get(index);
+        if (received == null || !received.ballot.equals(partition.ballot())) {
             return false;
         }
         for (HostPort member : partition.members()) {
-            MemberReport report = heard.members.get(member);
+            MemberReport report = received.members.get(member);
             if (report == null || report.loadId() != loadId || !what.test(report)) {
                 return false;
             }
@@ -157,22 +157,23 @@ public final class LoadReports {
     }
 
     /** Whether the report of every live member satisfies the predicate. True for a partition without live members. */
-    public boolean allLive(int index, PartitionLoad partition, Predicate<HostPort> live, Predicate<MemberReport> says) {
+    public boolean allLive(
+            int index, PartitionLoad partition, Predicate<HostPort> live, Predicate<MemberReport> condition) {
         Set<HostPort> asked = new HashSet<>(partition.members());
         asked.removeIf(member -> !live.test(member));
         if (asked.isEmpty()) {
             return true;
         }
-        ReceivedReport heard = byPartition.get(index);
-        return heard != null
-                && heard.ballot.equals(partition.ballot())
+        ReceivedReport received = byPartition.get(index);
+        return received != null
+                && received.ballot.equals(partition.ballot())
                 && asked.stream()
-                        .map(heard.members::get)
-                        .allMatch(report -> report != null && report.loadId() == loadId && says.test(report));
+                        .map(received.members::get)
+                        .allMatch(report -> report != null && report.loadId() == loadId && condition.test(report));
     }
 
-    boolean allLive(AppLoad load, Predicate<HostPort> live, Predicate<MemberReport> says) {
-        return all(load, (index, partition) -> allLive(index, partition, live, says));
+    boolean allLive(AppLoad load, Predicate<HostPort> live, Predicate<MemberReport> condition) {
+        return all(load, (index, partition) -> allLive(index, partition, live, condition));
     }
 
     /**
@@ -182,9 +183,9 @@ public final class LoadReports {
      */
     boolean allClean(AppLoad load, Predicate<HostPort> live) {
         return all(load, (index, partition) -> {
-            ReceivedReport heard = byPartition.get(index);
+            ReceivedReport received = byPartition.get(index);
             Map<HostPort, MemberReport> group =
-                    heard != null && heard.ballot.equals(partition.ballot()) ? heard.members : Map.of();
+                    received != null && received.ballot.equals(partition.ballot()) ? received.members : Map.of();
             boolean members = partition.members().stream()
                     .filter(live)
                     .allMatch(member -> isClean(group.get(member))
@@ -217,10 +218,10 @@ public final class LoadReports {
     /** Returns the first error caused by the file set rather than by a node, prefixed with the replica that detected it. */
     Optional<LoadError> findSourceError(AppLoad load) {
         for (int index : changed) {
-            ReceivedReport heard = byPartition.get(index);
-            if (heard != null
-                    && heard.ballot.equals(load.partitions().get(index).ballot())) {
-                for (Map.Entry<HostPort, MemberReport> member : heard.members.entrySet()) {
+            ReceivedReport received = byPartition.get(index);
+            if (received != null
+                    && received.ballot.equals(load.partitions().get(index).ballot())) {
+                for (Map.Entry<HostPort, MemberReport> member : received.members.entrySet()) {
                     LoadError error = member.getValue().error();
                     if (error != null
                             && member.getValue().loadId() == loadId

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param order the meta leader's order; {@link LoadOrder#NOTHING} if it names no load
  * @param members the latest report of each member and learner
  * @param relay the order in which the members stream from each other if relaying is enabled
- * @param told the last order sent to each member and learner
+ * @param sentOrders the last order sent to each member and learner
  * @param attempt number of the last proposal
  * @param looksAgain a call of {@link #onTime} is scheduled
  * @param preparing the publish preparation running in the primary's engine; null if there is none
@@ -29,7 +29,7 @@ public record GroupLoad(
         LoadOrder order,
         Map<HostPort, MemberReport> members,
         RelayChain relay,
-        Map<HostPort, GroupEffect.SendOrder> told,
+        Map<HostPort, GroupEffect.SendOrder> sentOrders,
         long attempt,
         boolean looksAgain,
         @Nullable Preparing preparing) {
@@ -47,7 +47,7 @@ public record GroupLoad(
 
     public GroupLoad {
         members = new TreeMap<>(members);
-        told = Map.copyOf(told);
+        sentOrders = Map.copyOf(sentOrders);
     }
 
     // ---- Events
@@ -69,7 +69,7 @@ public record GroupLoad(
     public GroupStep onViewChanged(GroupView view) {
         Map<HostPort, MemberReport> known = new TreeMap<>(members);
         known.keySet().removeIf(member -> !view.knows(member));
-        Map<HostPort, GroupEffect.SendOrder> toldNow = new TreeMap<>(told);
+        Map<HostPort, GroupEffect.SendOrder> toldNow = new TreeMap<>(sentOrders);
         toldNow.keySet().removeIf(member -> !view.knows(member));
         return new StepBuilder(with(phase, order, known).withSentOrders(toldNow)).advance(view);
     }
@@ -80,11 +80,11 @@ public record GroupLoad(
             return new StepBuilder(this).advance(view);
         }
         boolean goesOn = phase == GroupPhase.PROPOSING && next.loadId() == order.loadId();
-        StepBuilder course = new StepBuilder(with(goesOn ? phase : GroupPhase.GATHERING, next, members));
+        StepBuilder builder = new StepBuilder(with(goesOn ? phase : GroupPhase.GATHERING, next, members));
         if (phase == GroupPhase.UNTOLD || !next.equals(order)) {
-            course.effects.add(new GroupEffect.Report());
+            builder.effects.add(new GroupEffect.Report());
         }
-        return course.advance(view);
+        return builder.advance(view);
     }
 
     /** Handles the report of a member or learner. Stale reports are ignored. */
@@ -95,11 +95,11 @@ public record GroupLoad(
         }
         Map<HostPort, MemberReport> next = new TreeMap<>(members);
         next.put(member, report);
-        StepBuilder course = new StepBuilder(with(phase, order, next));
+        StepBuilder builder = new StepBuilder(with(phase, order, next));
         if (isOfLoad()) {
-            course.effects.add(new GroupEffect.Report());
+            builder.effects.add(new GroupEffect.Report());
         }
-        return course.advance(view);
+        return builder.advance(view);
     }
 
     /** The primary's engine has started preparing the publish, so that the publish itself blocks writes only briefly. */
@@ -122,13 +122,13 @@ public record GroupLoad(
 
     /** The timer of {@link GroupEffect.RecheckLater} has fired. */
     public GroupStep onTime(GroupView view) {
-        StepBuilder course = new StepBuilder(withRecheckScheduled(false));
+        StepBuilder builder = new StepBuilder(withRecheckScheduled(false));
         if (view.isPrimary() && isOfLoad()) {
             view.group().stream()
                     .filter(member -> !hasReachedGoal(member))
-                    .forEach(member -> course.sendOrder(orderFor(member, view), view));
+                    .forEach(member -> builder.sendOrder(orderFor(member, view), view));
         }
-        return course.advance(view);
+        return builder.advance(view);
     }
 
     // ---- Queries
@@ -191,7 +191,7 @@ public record GroupLoad(
 
     private GroupLoad with(GroupPhase nextPhase, LoadOrder wanted, Map<HostPort, MemberReport> known) {
         RelayChain chain = relay.after(wanted.loadId(), known);
-        return new GroupLoad(nextPhase, wanted, known, chain, told, attempt, looksAgain, preparing);
+        return new GroupLoad(nextPhase, wanted, known, chain, sentOrders, attempt, looksAgain, preparing);
     }
 
     private GroupLoad withSentOrders(Map<HostPort, GroupEffect.SendOrder> now) {
@@ -199,15 +199,16 @@ public record GroupLoad(
     }
 
     private GroupLoad withRecheckScheduled(boolean does) {
-        return new GroupLoad(phase, order, members, relay, told, attempt, does, preparing);
+        return new GroupLoad(phase, order, members, relay, sentOrders, attempt, does, preparing);
     }
 
     private GroupLoad withPreparing(@Nullable Preparing now) {
-        return new GroupLoad(phase, order, members, relay, told, attempt, looksAgain, now);
+        return new GroupLoad(phase, order, members, relay, sentOrders, attempt, looksAgain, now);
     }
 
     private GroupLoad proposing() {
-        return new GroupLoad(GroupPhase.PROPOSING, order, members, relay, told, attempt + 1, looksAgain, preparing);
+        return new GroupLoad(
+                GroupPhase.PROPOSING, order, members, relay, sentOrders, attempt + 1, looksAgain, preparing);
     }
 
     /** Accumulates the state changes and effects of one event. */
@@ -221,9 +222,9 @@ public record GroupLoad(
 
         /** The primary gets its order directly from the leader, so it only needs its download source. */
         void sendOrder(GroupEffect.SendOrder tell, GroupView view) {
-            Map<HostPort, GroupEffect.SendOrder> told = new TreeMap<>(now.told);
-            told.put(tell.member(), tell);
-            now = now.withSentOrders(told);
+            Map<HostPort, GroupEffect.SendOrder> sentOrders = new TreeMap<>(now.sentOrders);
+            sentOrders.put(tell.member(), tell);
+            now = now.withSentOrders(sentOrders);
             effects.add(tell.member().equals(view.self()) ? new GroupEffect.ReadAt(tell.place()) : tell);
         }
 
@@ -248,7 +249,7 @@ public record GroupLoad(
         private void sendChangedOrders(GroupView view) {
             for (HostPort member : view.group()) {
                 GroupEffect.SendOrder tell = now.orderFor(member, view);
-                if (!tell.equals(now.told.get(member))) {
+                if (!tell.equals(now.sentOrders.get(member))) {
                     sendOrder(tell, view);
                 }
             }

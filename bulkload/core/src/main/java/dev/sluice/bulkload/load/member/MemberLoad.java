@@ -37,32 +37,32 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     /** Handles an order from the meta leader or the primary. */
     public MemberLoadOutcome onOrder(LoadOrder wanted, ReplicaLoadView replica) {
-        OutcomeBuilder course = new OutcomeBuilder(withOrder(Optional.of(wanted)));
-        course.executeOrder(replica);
-        course.prepareIfStaged();
+        OutcomeBuilder builder = new OutcomeBuilder(withOrder(Optional.of(wanted)));
+        builder.executeOrder(replica);
+        builder.prepareIfStaged();
         // The mutation normally reports the publish, but not if the publish came with a RocksDB checkpoint.
-        if (isPublishedBy(wanted, replica) && course.state().phase() == MemberPhase.STAGED) {
-            course.effects.add(new MemberEffect.SetTimer(PUBLISHED_CHECK_MS, new MemberTimer.LookForPublish()));
+        if (isPublishedBy(wanted, replica) && builder.state().phase() == MemberPhase.STAGED) {
+            builder.effects.add(new MemberEffect.SetTimer(PUBLISHED_CHECK_MS, new MemberTimer.LookForPublish()));
         }
-        return course.end();
+        return builder.end();
     }
 
     /** Handles an order from the meta leader while the replica belongs to no group. */
     public MemberLoadOutcome onOrderOutsideGroup(LoadOrder wanted, ReplicaLoadView replica) {
-        OutcomeBuilder course = new OutcomeBuilder(withOrder(Optional.of(withoutWork(wanted))));
-        course.executeOrder(replica);
-        return course.end();
+        OutcomeBuilder builder = new OutcomeBuilder(withOrder(Optional.of(withoutWork(wanted))));
+        builder.executeOrder(replica);
+        return builder.end();
     }
 
     /** Handles a change of the replica's role or of the group's membership. */
     public MemberLoadOutcome onViewChanged(ReplicaLoadView replica) {
-        OutcomeBuilder course =
+        OutcomeBuilder builder =
                 new OutcomeBuilder(replica.isInGroup() ? this : withOrder(order.map(MemberLoad::withoutWork)));
         // A former learner may now execute the order it deferred.
         if (!replica.isLearner()) {
-            course.executeOrder(replica);
+            builder.executeOrder(replica);
         }
-        return course.end();
+        return builder.end();
     }
 
     // ---- Events: storage engine
@@ -85,13 +85,13 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
         }
         // The publish may have come as a mutation whose notification is still in flight, so it may not be durable yet.
         long applied = replica.appliedDecree();
-        OutcomeBuilder course = new OutcomeBuilder(this);
-        course.applyTransition(course.state().onPublished(published, applied));
-        course.applyTransition(course.state().onDurable(replica.durableDecree()));
+        OutcomeBuilder builder = new OutcomeBuilder(this);
+        builder.applyTransition(builder.state().onPublished(published, applied));
+        builder.applyTransition(builder.state().onDurable(replica.durableDecree()));
         // Flush explicitly: without further writes, nothing else may trigger a flush.
-        course.effects.add(new MemberEffect.Flush(applied));
-        course.executeOrder(replica);
-        return course.end();
+        builder.effects.add(new MemberEffect.Flush(applied));
+        builder.executeOrder(replica);
+        return builder.end();
     }
 
     // ---- Events: timers
@@ -109,9 +109,9 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     /** A slot was granted, or background work has progressed or ended. */
     public MemberLoadOutcome onWork(Function<MemberState, MemberTransition> event) {
-        OutcomeBuilder course = new OutcomeBuilder(this);
-        course.applyTransition(event.apply(state));
-        return course.end();
+        OutcomeBuilder builder = new OutcomeBuilder(this);
+        builder.applyTransition(event.apply(state));
+        return builder.end();
     }
 
     /** The files of all loads up to the given id have been deleted. */
@@ -121,34 +121,34 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
 
     /** Deleting the files failed or is not yet possible. */
     public MemberLoadOutcome onNotDeleted(long upToLoadId) {
-        OutcomeBuilder course = new OutcomeBuilder(this);
-        course.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.DeleteAgain(upToLoadId)));
-        return course.end();
+        OutcomeBuilder builder = new OutcomeBuilder(this);
+        builder.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.DeleteAgain(upToLoadId)));
+        return builder.end();
     }
 
     private MemberLoadOutcome deleteAgain(long upToLoadId) {
-        OutcomeBuilder course = new OutcomeBuilder(this);
+        OutcomeBuilder builder = new OutcomeBuilder(this);
         if (state instanceof StagingInProgress.CleaningUp) {
-            course.effects.add(new MemberEffect.Delete(upToLoadId));
+            builder.effects.add(new MemberEffect.Delete(upToLoadId));
         }
-        return course.end();
+        return builder.end();
     }
 
     private MemberLoadOutcome retry(InactiveMemberState.Failed failed, ReplicaLoadView replica) {
-        OutcomeBuilder course = new OutcomeBuilder(this);
+        OutcomeBuilder builder = new OutcomeBuilder(this);
         if (!state.equals(failed)) {
-            return course.end();
+            return builder.end();
         }
         LoadGoal goal = order.orElse(LoadOrder.NOTHING).goal();
         // A published load must complete, so every failure is retried.
         if (goal == LoadGoal.PUBLISH || (failed.ofNode() && goal != LoadGoal.PAUSE)) {
-            course.applyTransition(state.onRetry());
-            course.executeOrder(replica);
+            builder.applyTransition(state.onRetry());
+            builder.executeOrder(replica);
         } else {
             // No event signals the end of what prevents the retry, such as a pause, so poll.
-            course.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.Retry(failed)));
+            builder.effects.add(new MemberEffect.SetTimer(RETRY_MS, new MemberTimer.Retry(failed)));
         }
-        return course.end();
+        return builder.end();
     }
 
     // ---- Queries
@@ -240,10 +240,10 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
     }
 
     private MemberLoadOutcome after(Function<MemberState, MemberTransition> event, ReplicaLoadView replica) {
-        OutcomeBuilder course = new OutcomeBuilder(this);
-        course.applyTransition(event.apply(state));
-        course.executeOrder(replica);
-        return course.end();
+        OutcomeBuilder builder = new OutcomeBuilder(this);
+        builder.applyTransition(event.apply(state));
+        builder.executeOrder(replica);
+        return builder.end();
     }
 
     private MemberLoad withOrder(Optional<LoadOrder> wanted) {

@@ -82,11 +82,11 @@ class AppTablesTest {
         return phase instanceof AppPhase.CleaningUp ? name + " " + phase.status() : name;
     }
 
-    private static String outcome(PhaseTransition ruling) {
-        if (ruling instanceof PhaseTransition.Go go) {
+    private static String outcome(PhaseTransition transition) {
+        if (transition instanceof PhaseTransition.Go go) {
             return "-> " + name(go.next());
         }
-        return ruling instanceof PhaseTransition.Refuse refusal
+        return transition instanceof PhaseTransition.Refuse refusal
                 ? "refused " + refusal.code() + (refusal.reason().isEmpty() ? "" : ": " + refusal.reason())
                 : "=";
     }

@@ -209,9 +209,10 @@ class PublishTurnsTest {
     }
 
     private void deliverReport(Gpid gpid) {
-        Map<HostPort, MemberReport> said = new TreeMap<>();
-        Objects.requireNonNull(phases.get(gpid)).forEach((node, phase) -> said.put(node, report(gpid.appId(), phase)));
-        reports.get(gpid.appId() - 1).recordGroupReport(gpid.partitionIndex(), BALLOT, gpid.appId(), said);
+        Map<HostPort, MemberReport> memberReports = new TreeMap<>();
+        Objects.requireNonNull(phases.get(gpid))
+                .forEach((node, phase) -> memberReports.put(node, report(gpid.appId(), phase)));
+        reports.get(gpid.appId() - 1).recordGroupReport(gpid.partitionIndex(), BALLOT, gpid.appId(), memberReports);
     }
 
     private Set<Gpid> withTurn() {

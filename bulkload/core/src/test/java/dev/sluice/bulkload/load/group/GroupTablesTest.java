@@ -29,14 +29,14 @@ class GroupTablesTest {
 
     @Test
     void groupTransitionsMatchTheGoldenTable() throws IOException {
-        GroupLoad told =
+        GroupLoad ordered =
                 GroupLoad.BEGIN.onOrder(order(5, LoadGoal.DOWNLOAD), VIEW).next();
-        GroupLoad oneStaged = told.onReport(N1, staged(1), VIEW).next();
+        GroupLoad oneStaged = ordered.onReport(N1, staged(1), VIEW).next();
         GroupLoad staged = oneStaged.onReport(N2, staged(1), VIEW).next();
         GroupLoad waits = oneStaged.onOrder(order(5, LoadGoal.PUBLISH), VIEW).next();
         Map<String, GroupLoad> states = new LinkedHashMap<>();
         states.put("UNTOLD", GroupLoad.BEGIN);
-        states.put("GATHERING", told);
+        states.put("GATHERING", ordered);
         states.put("GATHERING, all staged", staged);
         states.put("GATHERING, n2 is missing", waits);
         states.put(
@@ -98,8 +98,8 @@ class GroupTablesTest {
 
     private static String effects(GroupStep step) {
         return step.effects().stream()
-                .map(effect -> effect instanceof GroupEffect.SendOrder tell
-                        ? "SendOrder " + tell.member().host()
+                .map(effect -> effect instanceof GroupEffect.SendOrder send
+                        ? "SendOrder " + send.member().host()
                         : effect.getClass().getSimpleName())
                 .collect(Collectors.joining(", "));
     }

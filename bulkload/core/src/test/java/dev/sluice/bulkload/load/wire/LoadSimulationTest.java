@@ -193,11 +193,13 @@ final class LoadSimulationTest {
 
         private void deliverReport(Partition partition) {
             // Any earlier report may arrive now, duplicated or late.
-            if (!partition.said.isEmpty()) {
-                Said said = partition.said.get(
-                        random.nextBoolean() ? partition.said.size() - 1 : random.nextInt(partition.said.size()));
-                if (said.ballot.equals(partition.ballot)) {
-                    reports.recordGroupReport(partition.index, said.ballot, 1, said.members);
+            if (!partition.sentReports.isEmpty()) {
+                SentReport sentReports = partition.sentReports.get(
+                        random.nextBoolean()
+                                ? partition.sentReports.size() - 1
+                                : random.nextInt(partition.sentReports.size()));
+                if (sentReports.ballot.equals(partition.ballot)) {
+                    reports.recordGroupReport(partition.index, sentReports.ballot, 1, sentReports.members);
                 }
             }
             for (int index = 0; index < PARTITIONS; index++) {
@@ -276,12 +278,12 @@ final class LoadSimulationTest {
         }
     }
 
-    private record Said(Ballot ballot, Map<HostPort, MemberReport> members) {}
+    private record SentReport(Ballot ballot, Map<HostPort, MemberReport> members) {}
 
     private static final class Partition {
         private final int index;
         private final Map<HostPort, Replica> replicas = new TreeMap<>();
-        private final List<Said> said = new ArrayList<>();
+        private final List<SentReport> sentReports = new ArrayList<>();
         private final List<LoadDirective> directives = new ArrayList<>();
         private Ballot ballot = new Ballot(1);
         private List<HostPort> members;
@@ -335,7 +337,7 @@ final class LoadSimulationTest {
                     take(group.onReport(node, replica(node).report(), view()));
                 }
             }
-            said.add(new Said(ballot, group.members()));
+            sentReports.add(new SentReport(ballot, group.members()));
         }
 
         private GroupView view() {

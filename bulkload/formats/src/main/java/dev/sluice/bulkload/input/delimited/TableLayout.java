@@ -70,7 +70,7 @@ public record TableLayout(
         private final TableSample head;
         private final RowFormat format;
         private final ReadOptions options;
-        private final TableAmbiguityChecks doubts;
+        private final TableAmbiguityChecks ambiguityChecks;
         private int widest;
         private final DirectoryColumns directories;
 
@@ -89,7 +89,7 @@ public record TableLayout(
             this.head = head;
             this.format = format;
             this.options = options;
-            this.doubts = new TableAmbiguityChecks(name, head, options);
+            this.ambiguityChecks = new TableAmbiguityChecks(name, head, options);
         }
 
         @Nullable
@@ -109,13 +109,13 @@ public record TableLayout(
             for (char delimiter : candidates) {
                 TableLayout found = find(head.syntax(delimiter));
                 if (found != null) {
-                    doubts.requireUnambiguous(found, candidates);
+                    ambiguityChecks.requireUnambiguous(found, candidates);
                     return found;
                 }
             }
             IOException unread = malformed == null || hasWellFormedHeader ? problem : malformed;
             if (unread != null) {
-                doubts.requireNoQuotesAroundRows();
+                ambiguityChecks.requireNoQuotesAroundRows();
                 requireNoOtherDelimiter(candidates);
                 throw unread;
             }
@@ -143,7 +143,7 @@ public record TableLayout(
                         List<String> names = row.names();
                         DirectoryColumns added = directories.without(names);
                         ColumnIndexes places = ColumnIndexes.named(options.columns(), added.appendedTo(names));
-                        doubts.requireHeader(rows.subList(skipped, i), row, places);
+                        ambiguityChecks.requireHeader(rows.subList(skipped, i), row, places);
                         long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), places);
                         return new TableLayout(form, i + 1, count, places, new PackedStrings(names), unitsLine, added);
                     }
