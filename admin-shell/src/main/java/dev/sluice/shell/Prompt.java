@@ -3,6 +3,8 @@ package dev.sluice.shell;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.time.LocalTimeZone;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.session.ShellSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jline.reader.EndOfFileException;
@@ -48,7 +50,7 @@ final class Prompt {
                 break;
             }
         }
-        return Shell.DONE;
+        return ExitCodes.DONE;
     }
 
     private static String prompt(ShellSession session) {

@@ -1,5 +1,7 @@
 package dev.sluice.shell;
 
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.session.ShellSession;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,7 +28,7 @@ final class PromptCommands {
         @Override
         public Integer call() {
             session.exit();
-            return Shell.DONE;
+            return ExitCodes.DONE;
         }
     }
 }

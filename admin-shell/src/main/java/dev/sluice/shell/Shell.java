@@ -3,6 +3,33 @@ package dev.sluice.shell;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ReadOnlyTableException;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.shell.cli.ColoredHelp;
+import dev.sluice.shell.cli.EmptyPathCheck;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.commands.app.AppCommands;
+import dev.sluice.shell.commands.app.AppSettingCommands;
+import dev.sluice.shell.commands.app.CompactionCommands;
+import dev.sluice.shell.commands.app.DataCommands;
+import dev.sluice.shell.commands.app.EnvCommands;
+import dev.sluice.shell.commands.app.EpochCommands;
+import dev.sluice.shell.commands.app.ScanCommands;
+import dev.sluice.shell.commands.app.ScrubCommand;
+import dev.sluice.shell.commands.bulkload.LoadCommands;
+import dev.sluice.shell.commands.checkpoint.CheckpointCommands;
+import dev.sluice.shell.commands.checkpoint.PolicyCommands;
+import dev.sluice.shell.commands.checkpoint.ScheduleCommands;
+import dev.sluice.shell.commands.checkpoint.StoredCheckpointCommands;
+import dev.sluice.shell.commands.cluster.ClusterCommands;
+import dev.sluice.shell.commands.cluster.ForgetNodeCommand;
+import dev.sluice.shell.commands.cluster.MaintenanceCommands;
+import dev.sluice.shell.commands.cluster.MetaImageCommands;
+import dev.sluice.shell.commands.cluster.MetaMemberCommands;
+import dev.sluice.shell.commands.cluster.OperationCommands;
+import dev.sluice.shell.commands.cluster.RemoteCommand;
+import dev.sluice.shell.commands.cluster.ReplicaServerCommands;
+import dev.sluice.shell.session.JsonOption;
+import dev.sluice.shell.session.ShellSession;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -18,10 +45,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Parses input lines and executes their commands, stopping at the first failure. */
 final class Shell {
-    static final int DONE = 0;
-    static final int FAILED = 1;
-    static final int WRONG_USE = 2;
-
     private final ShellSession session;
     private final CommandLine commands;
     private final Map<Topic, List<CommandSpec>> topics = new EnumMap<>(Topic.class);
@@ -76,14 +99,14 @@ final class Shell {
         commands.setParameterExceptionHandler((failure, words) -> {
             if (asksForJson(failure.getCommandLine())) {
                 printJson("ERR_INVALID_PARAMETERS", failure);
-                return WRONG_USE;
+                return ExitCodes.WRONG_USE;
             }
             session.err().println(QuotedWords.unmask("ERROR: " + failure.getMessage()));
             CommandLine.UnmatchedArgumentException.printSuggestions(failure, session.err());
             String name = failure.getCommandLine().getCommandName();
             session.err().println(name.isEmpty() ? "'help' lists the commands" : "'help " + name + "' shows the usage");
             session.err().flush();
-            return WRONG_USE;
+            return ExitCodes.WRONG_USE;
         });
     }
 
@@ -117,16 +140,16 @@ final class Shell {
         } catch (IllegalArgumentException e) {
             session.err().println("ERROR: " + e.getMessage());
             session.err().flush();
-            return WRONG_USE;
+            return ExitCodes.WRONG_USE;
         }
         for (List<CommandTokenizer.Word> words : split) {
             int code = commands.execute(QuotedWords.mask(commands, words));
             session.out().flush();
-            if (code != DONE || session.isExited()) {
+            if (code != ExitCodes.DONE || session.isExited()) {
                 return code;
             }
         }
-        return DONE;
+        return ExitCodes.DONE;
     }
 
     ShellSession session() {
@@ -152,7 +175,7 @@ final class Shell {
             session.err().println("ERROR: " + failure.getMessage());
             session.err().flush();
         }
-        return FAILED;
+        return ExitCodes.FAILED;
     }
 
     /** Returns true if JSON output is enabled for the session or for this command. */

@@ -4,6 +4,11 @@ import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.time.LocalTimeZone;
+import dev.sluice.shell.cli.ClusterArguments;
+import dev.sluice.shell.cli.ConsoleCheck;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.StandardOutput;
+import dev.sluice.shell.session.ShellSession;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -78,18 +83,18 @@ public final class ShellCommand implements Callable<Integer> {
             return StandardOutput.checked(code, session.out(), session.err());
         } catch (IllegalArgumentException | ConfigException e) {
             spec.commandLine().getErr().println("ERROR: " + e.getMessage());
-            return Shell.WRONG_USE;
+            return ExitCodes.WRONG_USE;
         }
     }
 
     private static int runAll(Shell shell, List<String> lines) {
         for (String line : lines) {
             int code = shell.run(line);
-            if (code != Shell.DONE || shell.session().isExited()) {
+            if (code != ExitCodes.DONE || shell.session().isExited()) {
                 return code;
             }
         }
-        return Shell.DONE;
+        return ExitCodes.DONE;
     }
 
     private static String decode(String bytes, int lineNumber) {
@@ -111,10 +116,10 @@ public final class ShellCommand implements Callable<Integer> {
         int number = 0;
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             int code = shell.run(decode(line, ++number));
-            if (code != Shell.DONE || shell.session().isExited()) {
+            if (code != ExitCodes.DONE || shell.session().isExited()) {
                 return code;
             }
         }
-        return Shell.DONE;
+        return ExitCodes.DONE;
     }
 }

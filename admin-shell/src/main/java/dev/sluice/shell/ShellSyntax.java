@@ -1,6 +1,7 @@
 package dev.sluice.shell;
 
 import dev.sluice.client.SluiceClient;
+import dev.sluice.shell.session.ShellSession;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.time.ZoneOffset;

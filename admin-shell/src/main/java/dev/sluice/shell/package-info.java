@@ -2,7 +2,7 @@
  * The admin shell, with the command names, flags and messages of the Pegasus shell. Start with {@link dev.sluice.shell.Shell}.
  *
  * <p>Commands only send requests through {@link dev.sluice.client.SluiceClient} and print the results. Commands that wait poll through
- * {@link dev.sluice.shell.Watch}, and {@link dev.sluice.shell.ProgressDisplay} renders all progress. Results go to standard output;
+ * {@code Watch}, and {@code ProgressDisplay} renders all progress. Results go to standard output;
  * failures go to standard error and set the exit code.
  */
 @NullMarked

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -80,7 +81,7 @@ class PromptTest {
             keys.write("exit\n".getBytes(UTF_8));
             keys.flush();
 
-            assertThat(prompt).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(Shell.DONE);
+            assertThat(prompt).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(ExitCodes.DONE);
             assertThat(server.apps).as("an interrupted watch ends its line").containsKey("orders");
         }
     }
@@ -88,7 +89,7 @@ class PromptTest {
     private void type(String keys) throws IOException {
         try (Terminal terminal = new DumbTerminal(new ByteArrayInputStream(keys.getBytes(UTF_8)), screen)) {
             assertThat(Prompt.run(terminal, client, "", false, directory.resolve("history")))
-                    .isEqualTo(Shell.DONE);
+                    .isEqualTo(ExitCodes.DONE);
         }
     }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.PrintWriter;
@@ -55,14 +56,14 @@ class ShellCommandTest {
                 "restore_app copy --from /backup --through ''",
                 "recover -f ''")) {
             err.getBuffer().setLength(0);
-            assertThat(run(command)).as(command).isEqualTo(Shell.WRONG_USE);
+            assertThat(run(command)).as(command).isEqualTo(ExitCodes.WRONG_USE);
             assertThat(err.toString()).as(command).contains(" is empty: expected a path");
         }
-        assertThat(run("use orders; set k '' ''; full_scan -n -2")).isEqualTo(Shell.FAILED);
+        assertThat(run("use orders; set k '' ''; full_scan -n -2")).isEqualTo(ExitCodes.FAILED);
         assertThat(run("checkpoints orders --from ''"))
                 .as("empty means the default")
-                .isNotEqualTo(Shell.WRONG_USE);
-        assertThat(run("restore_app copy --from /backup -r -1")).isEqualTo(Shell.FAILED);
+                .isNotEqualTo(ExitCodes.WRONG_USE);
+        assertThat(run("restore_app copy --from /backup -r -1")).isEqualTo(ExitCodes.FAILED);
         assertThat(err.toString()).contains("--max_count -2: expected", "--replica_count -1: expected");
     }
 
@@ -74,9 +75,9 @@ class ShellCommandTest {
         assertThat(out.toString())
                 .startsWith("OK\nOK\n\"v\"\nOK\n\"--json\"\n{")
                 .contains("\"value\": \"--json\"");
-        assertThat(run("use orders; set k '-j' v text")).isEqualTo(Shell.WRONG_USE);
+        assertThat(run("use orders; set k '-j' v text")).isEqualTo(ExitCodes.WRONG_USE);
         assertThat(run("use orders; get k s '-j'; 'create' 'quoted' '-p' '2'")).isZero();
-        assertThat(run("use orders; get k s '-x'")).isEqualTo(Shell.WRONG_USE);
+        assertThat(run("use orders; get k s '-x'")).isEqualTo(ExitCodes.WRONG_USE);
         assertThat(err.toString()).contains("'-x'");
         assertThat(run("'ls' '-d'")).as("no value is possible there").isZero();
     }
@@ -113,39 +114,39 @@ class ShellCommandTest {
 
     @Test
     void serverWithoutMatchIsOmittedOnlyWhenFiltering() {
-        assertThat(run("disk_capacity -a nobody -n " + server.address())).isEqualTo(Shell.FAILED);
+        assertThat(run("disk_capacity -a nobody -n " + server.address())).isEqualTo(ExitCodes.FAILED);
         assertThat(err.toString()).contains("none of " + server.address() + " has a replica of 'nobody'");
 
-        assertThat(run("disk_capacity -n " + server.address())).isEqualTo(Shell.FAILED);
+        assertThat(run("disk_capacity -n " + server.address())).isEqualTo(ExitCodes.FAILED);
         assertThat(err.toString()).contains("disk info of " + server.address(), "ERR_OBJECT_NOT_FOUND");
     }
 
     @Test
     void rowsNeedAnApp() {
-        assertThat(run("get k s")).isEqualTo(Shell.FAILED);
+        assertThat(run("get k s")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(err.toString()).contains("ERROR: no app is selected: run 'use <app_name>'");
     }
 
     @Test
     void anAppThatDoesNotExistIsNamed() {
-        assertThat(run("use nothing")).isEqualTo(Shell.FAILED);
+        assertThat(run("use nothing")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(err.toString()).contains("ERROR: ERR_APP_NOT_EXIST: app 'nothing' does not exist");
     }
 
     @Test
     void aLineEndsAtTheFirstCommandThatFails() {
-        assertThat(run("use nothing; use orders; set k s v")).isEqualTo(Shell.FAILED);
+        assertThat(run("use nothing; use orders; set k s v")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(server.rows).isEmpty();
     }
 
     @Test
     void usageErrorHasItsOwnExitCode() {
-        assertThat(run("get onlyone")).isEqualTo(Shell.WRONG_USE);
-        assertThat(run("lss")).isEqualTo(Shell.WRONG_USE);
-        assertThat(run("set 'a")).isEqualTo(Shell.WRONG_USE);
+        assertThat(run("get onlyone")).isEqualTo(ExitCodes.WRONG_USE);
+        assertThat(run("lss")).isEqualTo(ExitCodes.WRONG_USE);
+        assertThat(run("set 'a")).isEqualTo(ExitCodes.WRONG_USE);
 
         assertThat(err.toString())
                 .contains("Missing required parameter: '<sort_key>'")
@@ -184,7 +185,7 @@ class ShellCommandTest {
     @Test
     void appIsCreatedAndDropped() {
         assertThat(run("create fresh -p 2 -r 1 -e a=1,b=2; drop fresh; drop fresh"))
-                .isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
 
         assertThat(out).hasToString("create app \"fresh\" succeed\ndrop app \"fresh\" succeed\n");
         assertThat(err.toString()).contains("ERROR: ERR_APP_NOT_EXIST: drop app 'fresh'");
@@ -271,7 +272,7 @@ class ShellCommandTest {
                 }
                 """, server.address()));
 
-        assertThat(run("remote_command -t replica-server slots")).isEqualTo(Shell.FAILED);
+        assertThat(run("remote_command -t replica-server slots")).isEqualTo(ExitCodes.FAILED);
         assertThat(out.toString()).contains("\"failed_count\": 1");
         assertThat(run("server_info -t meta-server")).isZero();
         assertThat(out.toString()).contains("\"build_type\": \"release\"");
@@ -280,7 +281,7 @@ class ShellCommandTest {
     @Test
     void aRefusedRemoteCommandFailsAndEndsTheLine() {
         assertThat(run("remote_command -l " + server.address() + " slots -1; drop orders"))
-                .isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
         assertThat(out.toString()).contains("\"acked\": true", "\"failed_count\": 1", "the value is not acceptable");
         assertThat(err.toString()).contains("'slots' failed on 1 of 1 servers; " + server.address());
         assertThat(server.apps).containsKey("orders");
@@ -294,7 +295,7 @@ class ShellCommandTest {
                 .setOut(closed)
                 .setErr(new PrintWriter(err, true))
                 .execute("-m", server.address().toString(), "-c", "ls");
-        assertThat(code).isEqualTo(Shell.FAILED);
+        assertThat(code).isEqualTo(ExitCodes.FAILED);
         assertThat(err.toString()).contains("standard output cannot be written");
     }
 
@@ -325,7 +326,7 @@ class ShellCommandTest {
     @Test
     void contradictoryModesStartNoLoad() {
         assertThat(run("start_bulk_load -a orders -c c -p local_service -r /bulk -i -m replace"))
-                .isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
         assertThat(server.requests).isEmpty();
     }
 
@@ -334,9 +335,9 @@ class ShellCommandTest {
         server.refuseLoads(ErrorCode.ERR_BUSY, "app(orders) is already executing bulk load");
 
         assertThat(run("start_bulk_load -a orders -c onebox -p local_service -r /bulk"))
-                .isEqualTo(Shell.FAILED);
-        assertThat(run("start_bulk_load -a orders -c onebox -r /bulk")).isEqualTo(Shell.FAILED);
-        assertThat(run("query_bulk_load_status -a orders")).isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
+        assertThat(run("start_bulk_load -a orders -c onebox -r /bulk")).isEqualTo(ExitCodes.FAILED);
+        assertThat(run("query_bulk_load_status -a orders")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(err).hasToString("""
                 start bulk load failed, error=ERR_BUSY [hint:"app(orders) is already executing bulk load"]
@@ -366,8 +367,8 @@ class ShellCommandTest {
                 .setHintMsg("0.sst is damaged"));
 
         assertThat(run("query_bulk_load_status -a orders")).isZero();
-        assertThat(run("query_bulk_load_status -a orders -w")).isEqualTo(Shell.FAILED);
-        assertThat(run("query_bulk_load_status -a orders -i 2")).isEqualTo(Shell.FAILED);
+        assertThat(run("query_bulk_load_status -a orders -w")).isEqualTo(ExitCodes.FAILED);
+        assertThat(run("query_bulk_load_status -a orders -i 2")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(out.toString())
                 .contains("bulk_load_err        : ERR_CORRUPTION\nhint                 : 0.sst is damaged\n")
@@ -382,7 +383,7 @@ class ShellCommandTest {
                 .setErr(Wire.error(ErrorCode.ERR_CORRUPTION))
                 .setHintMsg("0.sst is damaged"));
 
-        assertThat(run("query_bulk_load_status -a orders --watch")).isEqualTo(Shell.FAILED);
+        assertThat(run("query_bulk_load_status -a orders --watch")).isEqualTo(ExitCodes.FAILED);
 
         assertThat(out.toString()).endsWith("orders BLS_FAILED ERR_CORRUPTION\n  0.sst is damaged\n");
     }
@@ -458,12 +459,12 @@ class ShellCommandTest {
 
     @Test
     void rejectedOrUnstartedCompactionReportsRemedy() {
-        assertThat(run("query_manual_compaction -a orders")).isEqualTo(Shell.FAILED);
-        assertThat(run("query_manual_compaction -a orders --wait")).isEqualTo(Shell.FAILED);
-        assertThat(run("query_manual_compaction")).isEqualTo(Shell.FAILED);
-        assertThat(run("start_manual_compaction -a orders --target-level 0")).isEqualTo(Shell.FAILED);
+        assertThat(run("query_manual_compaction -a orders")).isEqualTo(ExitCodes.FAILED);
+        assertThat(run("query_manual_compaction -a orders --wait")).isEqualTo(ExitCodes.FAILED);
+        assertThat(run("query_manual_compaction")).isEqualTo(ExitCodes.FAILED);
+        assertThat(run("start_manual_compaction -a orders --target-level 0")).isEqualTo(ExitCodes.FAILED);
         assertThat(run("use orders; set_app_envs manual_compact.disabled true; start_manual_compaction"))
-                .isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
 
         assertThat(err).hasToString("""
                 ERROR: no manual compaction of app 'orders' was started: start_manual_compaction -a orders starts a compaction
@@ -476,12 +477,12 @@ class ShellCommandTest {
 
     @Test
     void errorsAreJsonInJsonMode() throws Exception {
-        assertThat(run("query_bulk_load_status --json --never")).isEqualTo(Shell.WRONG_USE);
+        assertThat(run("query_bulk_load_status --json --never")).isEqualTo(ExitCodes.WRONG_USE);
         assertThat(new ObjectMapper().readTree(err.toString()).get("message").textValue())
                 .contains("--never");
 
         err.getBuffer().setLength(0);
-        assertThat(run("query_bulk_load_status --json")).isEqualTo(Shell.FAILED);
+        assertThat(run("query_bulk_load_status --json")).isEqualTo(ExitCodes.FAILED);
         assertThat(new ObjectMapper().readTree(err.toString()).get("error").textValue())
                 .isEqualTo("ERR_INVALID_PARAMETERS");
     }
@@ -491,7 +492,7 @@ class ShellCommandTest {
         server.close();
 
         assertThat(execute("-m", server.address().toString(), "-c", "ls", "-t", "1000"))
-                .isEqualTo(Shell.FAILED);
+                .isEqualTo(ExitCodes.FAILED);
 
         assertThat(err.toString())
                 .contains("ERROR: ERR_NETWORK_FAILURE: list apps at meta servers [" + server.address() + "]");
@@ -499,7 +500,7 @@ class ShellCommandTest {
 
     @Test
     void invalidMetaServersAreUsageError() {
-        assertThat(execute("-m", "nowhere", "-c", "ls")).isEqualTo(Shell.WRONG_USE);
+        assertThat(execute("-m", "nowhere", "-c", "ls")).isEqualTo(ExitCodes.WRONG_USE);
 
         assertThat(err.toString()).contains("'nowhere' is not an address: expected host:port");
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.shell.session.ShellSession;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.ZoneOffset;

@@ -12,8 +12,8 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
-import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ final class BackupImport {
      * @param partitions the partition count; 0 keeps the table's count
      * @param temporary the directory for temporary files
      */
-    String into(OpenSet set, int partitions, Path temporary) throws IOException, BuildException, StoppedException {
+    String into(OpenFileSet set, int partitions, Path temporary) throws IOException, BuildException, StoppedException {
         SystemClock clock = new SystemClock();
         long startMs = clock.nowMs();
         long nowWallMs = clock.wallMs();

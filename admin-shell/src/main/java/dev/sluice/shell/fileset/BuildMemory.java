@@ -1,6 +1,6 @@
 package dev.sluice.shell.fileset;
 
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import java.util.Optional;
 
 /**

@@ -2,7 +2,7 @@ package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import java.util.Locale;
 
 /** Formats the progress line of a build. */

@@ -10,7 +10,7 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -74,7 +74,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
             return arguments.preview(input);
         }
         partitions();
-        try (OpenSet set = open()) {
+        try (OpenFileSet set = open()) {
             return build(set);
         }
     }
@@ -87,7 +87,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         return count;
     }
 
-    private int build(OpenSet set) {
+    private int build(OpenFileSet set) {
         PrintWriter err = spec.commandLine().getErr();
         long startMs = new SystemClock().nowMs();
         BuildOptions options = options();
@@ -117,7 +117,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         }
     }
 
-    private FileSetBuilder builder(OpenSet set, BuildOptions options) {
+    private FileSetBuilder builder(OpenFileSet set, BuildOptions options) {
         try {
             FileSetBuilder builder = arguments.builder(set.store(), set.location(), options);
             if (previous != null && !isChangesOnly) {
@@ -131,7 +131,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         }
     }
 
-    private OpenSet open() {
+    private OpenFileSet open() {
         try {
             return place.open();
         } catch (SourceException | IllegalArgumentException e) {
@@ -139,7 +139,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         }
     }
 
-    private void report(PrintWriter out, OpenSet set, BuildResult result, long elapsedMs) {
+    private void report(PrintWriter out, OpenFileSet set, BuildResult result, long elapsedMs) {
         out.printf(
                 Locale.ROOT,
                 "%s: %s in %s, %s, %.1f s (%s/s)%n",

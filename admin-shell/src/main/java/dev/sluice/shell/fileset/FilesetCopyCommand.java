@@ -9,8 +9,8 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
-import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -38,7 +38,7 @@ final class FilesetCopyCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private SetArgument set;
+    private FileSetArgument set;
 
     @Option(
             names = "--to",
@@ -56,16 +56,16 @@ final class FilesetCopyCommand implements Callable<Integer> {
         }
         return InterruptibleCommand.run(
                 spec.commandLine().getErr(), "stopped: the partial copy was removed", (stop, line) -> {
-                    try (OpenSet old = set.open()) {
+                    try (OpenFileSet old = set.open()) {
                         copy(old, stop, line);
                         return 0;
                     }
                 });
     }
 
-    private void copy(OpenSet old, StopSignal stop, ProgressDisplay line)
+    private void copy(OpenFileSet old, StopSignal stop, ProgressDisplay line)
             throws SourceException, IOException, StoppedException {
-        OpenSet copy = old.below(to);
+        OpenFileSet copy = old.below(to);
         if (copy.isAt(old)) {
             throw new ParameterException(spec.commandLine(), "--to=" + to + ": the copy would overwrite the source");
         }

@@ -19,7 +19,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.view.TextTable;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -50,7 +50,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private SetArgument set;
+    private FileSetArgument set;
 
     @Option(
             names = {"-j", "--json"},
@@ -64,7 +64,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
 
     private int describe() throws SourceException, IOException {
         PrintWriter out = spec.commandLine().getOut();
-        try (OpenSet opened = set.open()) {
+        try (OpenFileSet opened = set.open()) {
             PegasusBackup backup = BackupImport.find(
                             opened.place(), opened.location().directory())
                     .orElse(null);
@@ -90,7 +90,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
         }
     }
 
-    private static TextTable describe(PegasusBackup backup, OpenSet opened) {
+    private static TextTable describe(PegasusBackup backup, OpenFileSet opened) {
         return TextTable.facts("backup of Pegasus")
                 .add("path", opened.text())
                 .add("app_name", backup.appName())
@@ -102,7 +102,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
                         "after conversion to a file set with 'sluice fileset import' or 'restore_app --through'");
     }
 
-    private static List<String> sluiceFaults(BulkLoadInfo info, OpenSet opened) {
+    private static List<String> sluiceFaults(BulkLoadInfo info, OpenFileSet opened) {
         try {
             info.requireFits(opened.location().infoPath(), info.appId(), info.partitionCount());
             return List.of();
@@ -112,7 +112,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
     }
 
     /** Lists why Pegasus could not load the set. Pegasus reads only HDFS and local directories, and the latter need sidecar files. */
-    private static List<String> pegasusFaults(BulkLoadInfo info, List<Manifest> manifests, OpenSet opened)
+    private static List<String> pegasusFaults(BulkLoadInfo info, List<Manifest> manifests, OpenFileSet opened)
             throws SourceException {
         List<String> faults = new ArrayList<>(PegasusFaults.of(info, manifests));
         if (opened.source().isInSwitch()) {
@@ -127,7 +127,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
         return faults;
     }
 
-    private static boolean hasSidecar(OpenSet opened) throws SourceException {
+    private static boolean hasSidecar(OpenFileSet opened) throws SourceException {
         String path = opened.location().directory() + "/." + FileSetLocation.INFO_NAME + ".meta";
         try {
             return opened.store().size(path) > 0;
@@ -160,7 +160,7 @@ final class FilesetDescribeCommand implements Callable<Integer> {
     }
 
     private static String text(
-            OpenSet opened,
+            OpenFileSet opened,
             BulkLoadInfo info,
             List<Manifest> manifests,
             List<String> sluiceFaults,

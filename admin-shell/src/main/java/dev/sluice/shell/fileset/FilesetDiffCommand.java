@@ -13,7 +13,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.TextTable;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -50,13 +50,13 @@ final class FilesetDiffCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "OLD", description = OpenSet.SET)
+    @Parameters(index = "0", paramLabel = "OLD", description = OpenFileSet.SET)
     private String old;
 
     @Parameters(index = "1", paramLabel = "NEW", description = "The new file set.")
     private String next;
 
-    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenSet.STORE_ARGS)
+    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenFileSet.STORE_ARGS)
     private @Nullable List<String> storeArgs;
 
     @Option(
@@ -94,8 +94,8 @@ final class FilesetDiffCommand implements Callable<Integer> {
         requireNotNegative("--warn-below", warnBelowPercent);
         List<String> args = storeArgs == null ? List.of() : storeArgs;
         return InterruptibleCommand.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
-            try (OpenSet one = OpenSet.of(old, args);
-                    OpenSet other = OpenSet.of(next, args)) {
+            try (OpenFileSet one = OpenFileSet.of(old, args);
+                    OpenFileSet other = OpenFileSet.of(next, args)) {
                 return compare(one, other, stop);
             } catch (IllegalArgumentException e) {
                 throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
@@ -109,7 +109,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
         }
     }
 
-    private int compare(OpenSet one, OpenSet other, StopSignal stop)
+    private int compare(OpenFileSet one, OpenFileSet other, StopSignal stop)
             throws SourceException, IOException, StoppedException {
         PrintWriter out = spec.commandLine().getOut();
         Side before = Side.of(one);
@@ -140,8 +140,8 @@ final class FilesetDiffCommand implements Callable<Integer> {
     }
 
     /** One of the two sets being compared. */
-    private record Side(OpenSet set, BulkLoadInfo info, List<Manifest> manifests) {
-        static Side of(OpenSet set) throws SourceException {
+    private record Side(OpenFileSet set, BulkLoadInfo info, List<Manifest> manifests) {
+        static Side of(OpenFileSet set) throws SourceException {
             FileSetSource.Description read = set.readAll();
             return new Side(set, read.info(), read.manifests());
         }
@@ -209,7 +209,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
     private void sample(Side before, Side after, StopSignal stop)
             throws SourceException, IOException, StoppedException {
         PrintWriter out = spec.commandLine().getOut();
-        Path base = temporary == null ? OpenSet.temporaryDirectory() : Files.createDirectories(temporary);
+        Path base = temporary == null ? OpenFileSet.temporaryDirectory() : Files.createDirectories(temporary);
         Path directory = Files.createTempDirectory(base, "sluice-diff-");
         int[] withRows = IntStream.range(0, before.manifests().size())
                 .filter(i -> !before.manifests().get(i).files().isEmpty()

@@ -14,9 +14,9 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.ConsoleCheck;
-import dev.sluice.shell.DisplayFormats;
-import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.cli.ConsoleCheck;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ final class FilesetExportCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private SetArgument set;
+    private FileSetArgument set;
 
     @Option(
             names = {"-o", "--to", "--output"},
@@ -106,7 +106,7 @@ final class FilesetExportCommand implements Callable<Integer> {
         }
         String stopped = isStandardOutput() ? "stopped: the output is incomplete" : "stopped: no file was written";
         return InterruptibleCommand.run(spec.commandLine().getErr(), stopped, (stop, line) -> {
-            try (OpenSet opened = set.open()) {
+            try (OpenFileSet opened = set.open()) {
                 export(opened, settings, stop, line);
                 return 0;
             }
@@ -153,7 +153,7 @@ final class FilesetExportCommand implements Callable<Integer> {
         return chosen;
     }
 
-    private void export(OpenSet opened, FileSetExporter.Settings settings, StopSignal stop, ProgressDisplay line)
+    private void export(OpenFileSet opened, FileSetExporter.Settings settings, StopSignal stop, ProgressDisplay line)
             throws SourceException, IOException, StoppedException {
         if (BackupImport.find(opened.place(), opened.location().directory()).isPresent()) {
             throw new IOException(opened.text()
@@ -164,7 +164,7 @@ final class FilesetExportCommand implements Callable<Integer> {
         long startMs = clock.nowMs();
         FileSystem files = new LocalFileSystem();
         Path directory = Files.createTempDirectory(
-                temporary == null ? OpenSet.temporaryDirectory() : Files.createDirectories(temporary),
+                temporary == null ? OpenFileSet.temporaryDirectory() : Files.createDirectories(temporary),
                 "sluice-export-");
         try (ExportTarget target = isStandardOutput()
                         ? ExportTarget.standardOutput()
@@ -205,7 +205,7 @@ final class FilesetExportCommand implements Callable<Integer> {
                         + " written";
     }
 
-    private void warnOfDeletes(OpenSet opened, BulkLoadInfo info) throws SourceException {
+    private void warnOfDeletes(OpenFileSet opened, BulkLoadInfo info) throws SourceException {
         long deletes = 0;
         for (int i = 0; i < info.partitionCount(); i++) {
             deletes += opened.source().useManifest(info, i, Manifest::deletes);

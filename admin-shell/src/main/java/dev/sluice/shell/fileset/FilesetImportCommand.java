@@ -46,7 +46,7 @@ final class FilesetImportCommand implements Callable<Integer> {
             description = "The table's directory in the backup, <backup id>/<app name>_<app id>: a path or URI.")
     private String backup;
 
-    @Option(names = "--backup-store-args", split = " ", paramLabel = "<args>", description = OpenSet.STORE_ARGS)
+    @Option(names = "--backup-store-args", split = " ", paramLabel = "<args>", description = OpenFileSet.STORE_ARGS)
     private @Nullable List<String> backupStoreArgs;
 
     @Mixin
@@ -75,7 +75,7 @@ final class FilesetImportCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         return InterruptibleCommand.run(err, FilesetBuildCommand.STOPPED_MESSAGE, (stop, line) -> {
             try (StorePlace from = StorePlace.open(backup, backupStoreArgs == null ? List.of() : backupStoreArgs);
-                    OpenSet set = place.open();
+                    OpenFileSet set = place.open();
                     Writer list = reportFile == null ? null : Files.newBufferedWriter(reportFile)) {
                 ImportReport report = new ImportReport(list);
                 PegasusBackup table = PegasusBackup.open(from.store(), from.path());

@@ -17,8 +17,8 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
-import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private SetArgument set;
+    private FileSetArgument set;
 
     @Option(
             names = {"-p", "--partitions"},
@@ -124,18 +124,18 @@ final class FilesetReshardCommand implements Callable<Integer> {
         }
         return InterruptibleCommand.run(
                 spec.commandLine().getErr(), "stopped: the partial file set was removed", (stop, line) -> {
-                    try (OpenSet old = set.open();
-                            OpenSet target = target(old)) {
+                    try (OpenFileSet old = set.open();
+                            OpenFileSet target = target(old)) {
                         reshard(old, target, stop, line);
                         return 0;
                     }
                 });
     }
 
-    private OpenSet target(OpenSet old) throws SourceException, IOException {
-        OpenSet target;
+    private OpenFileSet target(OpenFileSet old) throws SourceException, IOException {
+        OpenFileSet target;
         try {
-            target = OpenSet.below(
+            target = OpenFileSet.below(
                     to, old.location().cluster(), old.location().app(), toStoreArgs == null ? List.of() : toStoreArgs);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--to=" + to + ": " + e.getMessage());
@@ -147,7 +147,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
         return target;
     }
 
-    private void reshard(OpenSet old, OpenSet target, StopSignal stop, ProgressDisplay line)
+    private void reshard(OpenFileSet old, OpenFileSet target, StopSignal stop, ProgressDisplay line)
             throws SourceException, IOException, StoppedException {
         FileSetSource.Description described = old.source().readAll();
         BulkLoadInfo info = described.info();
@@ -158,7 +158,7 @@ final class FilesetReshardCommand implements Callable<Integer> {
         }
         long rowsTotal = rows(described.manifests());
         Optional<PrivateKey> key = SigningKey.read(spec, signKey);
-        Path base = temporary == null ? OpenSet.temporaryDirectory() : Files.createDirectories(temporary);
+        Path base = temporary == null ? OpenFileSet.temporaryDirectory() : Files.createDirectories(temporary);
         Path directory = Files.createTempDirectory(base, "sluice-reshard-");
         BuildOptions unsigned = BuildOptions.of(info.remade(partitions), directory, new SystemClock().wallMs())
                 .withMemoryBytesMax(

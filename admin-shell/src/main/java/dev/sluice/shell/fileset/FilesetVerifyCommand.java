@@ -24,8 +24,8 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
-import dev.sluice.shell.ProgressDisplay;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -73,7 +73,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private SetArgument set;
+    private FileSetArgument set;
 
     @Option(names = "--behind", description = "Also reject overlapping files, as a load of mode behind does.")
     private boolean isForBehind;
@@ -103,14 +103,14 @@ final class FilesetVerifyCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--threads=" + threads + ": expected 1 to " + THREADS_MAX);
         }
         return InterruptibleCommand.run(spec.commandLine().getErr(), "stopped", (stop, line) -> {
-            try (OpenSet opened = set.open()) {
+            try (OpenFileSet opened = set.open()) {
                 PegasusBackup backup = BackupImport.find(
                                 opened.place(), opened.location().directory())
                         .orElse(null);
                 if (backup != null) {
                     ImportReport report = new ImportReport();
                     long rows = new BackupImport(backup, report, stop, line)
-                            .verify(temporary == null ? OpenSet.temporaryDirectory() : temporary);
+                            .verify(temporary == null ? OpenFileSet.temporaryDirectory() : temporary);
                     PrintWriter out = spec.commandLine().getOut();
                     out.println(opened.text() + ": a Pegasus backup, "
                             + CountFormat.of(backup.partitions().size(), "partition") + ", "
@@ -138,7 +138,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
     }
 
     private final class Run {
-        private final OpenSet opened;
+        private final OpenFileSet opened;
         private final BulkLoadInfo info;
         private final StopSignal stop;
         private final ProgressDisplay line;
@@ -151,7 +151,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
         private final AtomicInteger faults = new AtomicInteger();
         private final long startMs = new SystemClock().nowMs();
 
-        Run(OpenSet opened, BulkLoadInfo info, StopSignal stop, ProgressDisplay line) throws SourceException {
+        Run(OpenFileSet opened, BulkLoadInfo info, StopSignal stop, ProgressDisplay line) throws SourceException {
             this.hasManifestCopies =
                     info.savedApp().isPresent() && !opened.source().isInSwitch();
             this.limits = new ClusterLimits.Check(info);
@@ -163,7 +163,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
 
         int verifyAll() throws IOException, StoppedException {
             Path directory = Files.createTempDirectory(
-                    temporary == null ? OpenSet.temporaryDirectory() : Files.createDirectories(temporary),
+                    temporary == null ? OpenFileSet.temporaryDirectory() : Files.createDirectories(temporary),
                     "sluice-verify-");
             int parallel = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
             ExecutorService pool = Executors.newFixedThreadPool(Math.min(parallel, info.partitionCount()));

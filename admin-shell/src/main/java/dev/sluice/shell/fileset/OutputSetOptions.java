@@ -36,7 +36,7 @@ final class OutputSetOptions {
             description = "Required. App name.")
     private @Nullable String app;
 
-    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenSet.STORE_ARGS)
+    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenFileSet.STORE_ARGS)
     private @Nullable List<String> storeArgs;
 
     String app() {
@@ -56,13 +56,13 @@ final class OutputSetOptions {
     }
 
     /** Opens the store. Throws {@link IllegalArgumentException} or {@link SourceException} if the location is invalid. */
-    OpenSet open() throws SourceException {
-        return OpenSet.below(root(), cluster, app(), storeArgs == null ? List.of() : storeArgs);
+    OpenFileSet open() throws SourceException {
+        return OpenFileSet.below(root(), cluster, app(), storeArgs == null ? List.of() : storeArgs);
     }
 
     /** Returns the location of another set in the output's store. Throws {@link IllegalArgumentException} if it is in another store. */
-    FileSetLocation locate(OpenSet output, String other) throws SourceException {
-        try (OpenSet opened = OpenSet.of(other, storeArgs == null ? List.of() : storeArgs)) {
+    FileSetLocation locate(OpenFileSet output, String other) throws SourceException {
+        try (OpenFileSet opened = OpenFileSet.of(other, storeArgs == null ? List.of() : storeArgs)) {
             if (!opened.text().equals(output.store().describe(opened.location().directory()))) {
                 throw new IllegalArgumentException(opened.text() + " is not in the same store as " + output.text());
             }
@@ -73,7 +73,7 @@ final class OutputSetOptions {
     /** Returns the default directory for temporary files: the root if it is local, otherwise the JVM's. */
     Path temporaryDirectory() {
         return root().contains("://")
-                ? OpenSet.temporaryDirectory()
+                ? OpenFileSet.temporaryDirectory()
                 : Path.of(root()).toAbsolutePath().normalize();
     }
 }

@@ -14,7 +14,7 @@ final class ClusterStartup {
      * @param replicas the replica count that a new app should get, which a cluster with fewer servers would lower
      */
     static QueryLoadTargetResponse await(
-            PatientCluster cluster, QueryLoadTargetResponse first, int replicas, Terminal terminal)
+            RetryingCluster cluster, QueryLoadTargetResponse first, int replicas, RunConsole terminal)
             throws StoppedException {
         if (!isStarting(cluster, first)) {
             return first;
@@ -37,17 +37,17 @@ final class ClusterStartup {
     }
 
     /** The format version as {@code cluster_info} shows it: the number, followed by what blocks a newer one. */
-    static String describeFormat(PatientCluster cluster) throws StoppedException {
+    static String describeFormat(RetryingCluster cluster) throws StoppedException {
         return cluster.call(() -> cluster.admin().clusterInfo()).getOrDefault("format", "");
     }
 
-    private static boolean isStarting(PatientCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
+    private static boolean isStarting(RetryingCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
         // A bare number means that the leader has found no obstacle.
         return (target.getAppId() == 0 && target.getLiveNodes() == 0)
                 || (hasOldFormat(target) && describeFormat(cluster).matches("[0-9]+"));
     }
 
-    private static String awaited(PatientCluster cluster, QueryLoadTargetResponse target, int replicas)
+    private static String awaited(RetryingCluster cluster, QueryLoadTargetResponse target, int replicas)
             throws StoppedException {
         if (target.getAppId() == 0 && target.getLiveNodes() < replicas) {
             return "replica servers: " + target.getLiveNodes() + " of " + replicas + " registered";

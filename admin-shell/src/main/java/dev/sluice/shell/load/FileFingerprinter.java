@@ -38,7 +38,7 @@ final class FileFingerprinter implements AutoCloseable {
      * Shows the progress, and identifies the files. If the content may have changed since this object
      * was created, it is unknown which content a build has read, and the identity is one that no other run has.
      */
-    InputIdentity await(Terminal terminal) throws IOException, StoppedException {
+    InputIdentity await(RunConsole terminal) throws IOException, StoppedException {
         Optional<InputIdentity> identity = await(first, terminal);
         List<Map<String, Object>> now = readVersions();
         if (identity.isPresent() && (now.equals(versions) || isSameContent(identity, now, terminal))) {
@@ -50,7 +50,7 @@ final class FileFingerprinter implements AutoCloseable {
     }
 
     /** A file that was removed after the build had opened it does not fail the run. */
-    private boolean isSameContent(Optional<InputIdentity> identity, List<Map<String, Object>> now, Terminal terminal)
+    private boolean isSameContent(Optional<InputIdentity> identity, List<Map<String, Object>> now, RunConsole terminal)
             throws IOException, StoppedException {
         return !now.contains(Map.of()) && identity.equals(await(start(now), terminal));
     }
@@ -87,7 +87,7 @@ final class FileFingerprinter implements AutoCloseable {
         }
     }
 
-    private Optional<InputIdentity> await(FutureTask<Optional<InputIdentity>> task, Terminal terminal)
+    private Optional<InputIdentity> await(FutureTask<Optional<InputIdentity>> task, RunConsole terminal)
             throws IOException, StoppedException {
         while (true) {
             terminal.stop().throwIfStopped();

@@ -15,12 +15,12 @@ import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.SystemClock;
-import dev.sluice.shell.ClusterArguments;
-import dev.sluice.shell.LoadConditionOptions;
-import dev.sluice.shell.LoadPriorityOption;
+import dev.sluice.shell.cli.ClusterArguments;
+import dev.sluice.shell.cli.LoadConditionOptions;
+import dev.sluice.shell.cli.LoadPriorityOption;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.InputOptions;
-import dev.sluice.shell.fileset.OpenSet;
+import dev.sluice.shell.fileset.OpenFileSet;
 import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
@@ -129,7 +129,7 @@ public final class LoadCommand implements Callable<Integer> {
                             + " of the cluster (default: bulk_load_default_root, or the root of the only store that has one).")
     private String root;
 
-    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenSet.STORE_ARGS)
+    @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenFileSet.STORE_ARGS)
     private List<String> storeArgs = new ArrayList<>();
 
     @Mixin
@@ -164,7 +164,7 @@ public final class LoadCommand implements Callable<Integer> {
     private boolean isJson;
 
     @Mixin
-    private NewApp newApp;
+    private NewAppSettings newApp;
 
     @Mixin
     private ClusterArguments connection;
@@ -191,7 +191,7 @@ public final class LoadCommand implements Callable<Integer> {
         if (build.isPreview()) {
             return build.preview(input);
         }
-        Terminal terminal = new Terminal(spec.commandLine().getErr());
+        RunConsole terminal = new RunConsole(spec.commandLine().getErr());
         LoadReport report = new LoadReport(
                 spec.commandLine().getOut(),
                 terminal,
@@ -240,25 +240,25 @@ public final class LoadCommand implements Callable<Integer> {
         boolean asksForJson =
                 arguments.stream().takeWhile(word -> !word.equals("--")).anyMatch(Set.of("-j", "--json")::contains);
         if (asksForJson && command.getCommand() instanceof LoadCommand) {
-            new LoadReport(command.getOut(), new Terminal(command.getErr()), true, "", "")
+            new LoadReport(command.getOut(), new RunConsole(command.getErr()), true, "", "")
                     .failureInJson(
                             new LoadFailure(LoadFailure.Kind.USAGE, String.valueOf(wrongUse.getMessage()), wrongUse));
         }
     }
 
-    private LoadResult run(LoadJob job, LoadSettings settings, Terminal terminal)
+    private LoadResult run(LoadJob job, LoadSettings settings, RunConsole terminal)
             throws BuildException, SourceException, IOException, StoppedException {
         try (SluiceClient client = connection.connect(ClientOptions.DEFAULTS)) {
-            PatientCluster cluster = new PatientCluster(client.admin(), settings.app(), timeout, terminal.stop());
-            try (RemoteFiles remote =
-                            new RemoteFiles(build.temporaryDirectory().orElse(OpenSet.temporaryDirectory()), terminal);
+            RetryingCluster cluster = new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop());
+            try (RemoteFiles remote = new RemoteFiles(
+                            build.temporaryDirectory().orElse(OpenFileSet.temporaryDirectory()), terminal);
                     LoadInput opened = open(cluster, remote, terminal)) {
                 return job.run(cluster, opened);
             }
         }
     }
 
-    private LoadInput open(PatientCluster cluster, RemoteFiles remote, Terminal terminal)
+    private LoadInput open(RetryingCluster cluster, RemoteFiles remote, RunConsole terminal)
             throws SourceException, IOException, StoppedException {
         List<OptionSpec> given = spec.commandLine().getParseResult().matchedOptions();
         List<OptionSpec> forRows =
@@ -290,7 +290,7 @@ public final class LoadCommand implements Callable<Integer> {
             }
         }
         boolean isRewritten = given.stream().map(OptionSpec::longestName).anyMatch(REWRITING::contains);
-        return SetInput.open(Places.of(names.get(0)), storeArgs, cluster, fingerprint, isRewritten);
+        return FileSetInput.open(ClusterPaths.of(names.get(0)), storeArgs, cluster, fingerprint, isRewritten);
     }
 
     private static Fingerprint fingerprintOf(Stream<OptionSpec> options) {
@@ -301,21 +301,21 @@ public final class LoadCommand implements Callable<Integer> {
     }
 
     /** Returns the local paths of the inputs, after downloading those in a store; empty if an input is a file set. */
-    private Optional<List<Path>> findRowFiles(List<String> names, PatientCluster cluster, RemoteFiles remote)
+    private Optional<List<Path>> findRowFiles(List<String> names, RetryingCluster cluster, RemoteFiles remote)
             throws IOException, StoppedException {
         List<Path> files = new ArrayList<>();
         for (String name : names) {
-            String place = Places.isUri(name) ? Places.of(name) : name;
+            String place = ClusterPaths.isUri(name) ? ClusterPaths.of(name) : name;
             Path file;
-            if (Places.isUri(place)) {
-                try (StorePlace opened = SetInput.openPlace(place, storeArgs, cluster)) {
+            if (ClusterPaths.isUri(place)) {
+                try (StorePlace opened = FileSetInput.openPlace(place, storeArgs, cluster)) {
                     file = remote.fetch(place, opened);
                 }
                 cluster.restartTimeout();
             } else {
                 file = Path.of(place);
             }
-            if (file == null || SetInput.isSet(file)) {
+            if (file == null || FileSetInput.isSet(file)) {
                 return Optional.empty();
             }
             files.add(file);
@@ -330,7 +330,7 @@ public final class LoadCommand implements Callable<Integer> {
         }
         var unusedLocation = FileSetLocation.parse("", "sluice-load", name);
         var unusedOptions =
-                build.options(new BulkLoadInfo(build.appId(), name, 1), Path.of(""), SetWriter.CLIENT_BYTES);
+                build.options(new BulkLoadInfo(build.appId(), name, 1), Path.of(""), RunFileSetWriter.CLIENT_BYTES);
         LoadMode chosen = loadMode();
         if (priority.value() < LoadPlan.PRIORITY_MIN || priority.value() > LoadPlan.PRIORITY_MAX) {
             throw new IllegalArgumentException("--priority=" + priority.value() + ": expected " + LoadPlan.PRIORITY_MIN
@@ -355,7 +355,7 @@ public final class LoadCommand implements Callable<Integer> {
         }
         return new LoadSettings(
                 name,
-                root.isEmpty() ? "" : Places.of(root),
+                root.isEmpty() ? "" : ClusterPaths.of(root),
                 storeArgs,
                 chosen,
                 priority.value(),

@@ -17,7 +17,7 @@ interface LoadInput extends AutoCloseable {
      */
     record Prepared(
             InputIdentity identity,
-            Lifetime lifetime,
+            SetValidity lifetime,
             String provider,
             FileSetLocation location,
             int partitions,
@@ -25,7 +25,7 @@ interface LoadInput extends AutoCloseable {
             long bytes) {}
 
     /** Present if the input is the set of an earlier run. */
-    default Optional<RunSet> runSet() {
+    default Optional<RunFileSet> runSet() {
         return Optional.empty();
     }
 
@@ -45,7 +45,7 @@ interface LoadInput extends AutoCloseable {
      *
      * @param appId 0 if the app does not exist yet
      */
-    Prepared prepare(SetWriter writer, int appId, int partitions)
+    Prepared prepare(RunFileSetWriter writer, int appId, int partitions)
             throws BuildException, SourceException, IOException, StoppedException;
 
     /** Known after {@link #prepare}. False for a finished set, whose rows are not read. */

@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
 /** One run of {@code sluice load}. It may be killed between any two steps: see {@link RunDirectory.Marker} for what the next run finds. */
 final class LoadJob implements AutoCloseable {
     private final LoadSettings settings;
-    private final NewApp newApp;
+    private final NewAppSettings newApp;
     private final BuildArguments arguments;
-    private final Terminal terminal;
+    private final RunConsole terminal;
     private final Clock clock;
     private @Nullable RunDirectory opened;
     private @Nullable LoadStarter starter;
-    private @Nullable OwnLoad completed;
+    private @Nullable LoadOfRun completed;
 
-    LoadJob(LoadSettings settings, NewApp newApp, BuildArguments arguments, Terminal terminal, Clock clock) {
+    LoadJob(LoadSettings settings, NewAppSettings newApp, BuildArguments arguments, RunConsole terminal, Clock clock) {
         this.settings = settings;
         this.newApp = newApp;
         this.arguments = arguments;
@@ -51,18 +51,18 @@ final class LoadJob implements AutoCloseable {
         return starter != null && starter.mayHaveStarted();
     }
 
-    LoadResult run(PatientCluster cluster, LoadInput input)
+    LoadResult run(RetryingCluster cluster, LoadInput input)
             throws BuildException, SourceException, IOException, StoppedException {
         QueryLoadTargetResponse first = locateRoot(cluster, input);
         cluster.restartTimeout();
         newApp.check(cluster, terminal);
         QueryLoadTargetResponse target = ClusterStartup.await(cluster, first, newApp.wantedReplicas(), terminal);
-        NewApp.requireReplicaServer(target, settings.app());
+        NewAppSettings.requireReplicaServer(target, settings.app());
         requireSupported(cluster, target);
         int partitions = newApp.partitions(target, input, terminal);
         StoreDirectory root = target.getDirectory();
         RunDirectory runs = new RunDirectory(
-                Places.open(root.getPlace(), root.getArgs(), settings.storeArgs()),
+                ClusterPaths.open(root.getPlace(), root.getArgs(), settings.storeArgs()),
                 root,
                 target.getClusterId(),
                 settings.app(),
@@ -76,7 +76,7 @@ final class LoadJob implements AutoCloseable {
             try (RunLease lease = new RunLease(runs)) {
                 run = lease.run();
                 requireShared(runs, run, cluster);
-                return load(cluster, input, new SetWriter(runs, run, target, arguments, terminal), partitions);
+                return load(cluster, input, new RunFileSetWriter(runs, run, target, arguments, terminal), partitions);
             }
         } finally {
             if (!run.isEmpty()) {
@@ -88,7 +88,7 @@ final class LoadJob implements AutoCloseable {
 
     /** Keeps concurrent runs from removing an input that is the set of another app's or cluster's run. */
     private Optional<RunLease> protectInput(RunDirectory runs, LoadInput input) {
-        Optional<RunSet> set = input.runSet()
+        Optional<RunFileSet> set = input.runSet()
                 .filter(found -> !found.app().equals(runs.app()) || found.isOfAnotherCluster(runs.clusterId()));
         try {
             Optional<RunDirectory> holder = set.isEmpty() ? Optional.empty() : runs.holderOf(set.get());
@@ -99,7 +99,7 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private LoadResult load(PatientCluster cluster, LoadInput input, SetWriter writer, int partitions)
+    private LoadResult load(RetryingCluster cluster, LoadInput input, RunFileSetWriter writer, int partitions)
             throws BuildException, SourceException, IOException, StoppedException {
         LoadStarter starting = new LoadStarter(cluster, settings, newApp, writer, clock);
         starter = starting;
@@ -107,7 +107,7 @@ final class LoadJob implements AutoCloseable {
         Optional<InputIdentity> identity =
                 !settings.isDryRun() && starting.hasLoadToAttach(writer.target()) ? input.identity() : Optional.empty();
         cluster.restartTimeout();
-        Optional<OwnLoad> earlier = identity.isEmpty()
+        Optional<LoadOfRun> earlier = identity.isEmpty()
                 ? Optional.empty()
                 : starting.findStarted(cluster.target(), identity.get().fingerprint());
         Optional<LoadResult> result =
@@ -132,7 +132,8 @@ final class LoadJob implements AutoCloseable {
     }
 
     /** Empty if the load turns out to be stale, and has been abandoned. */
-    private Optional<LoadResult> await(PatientCluster cluster, LoadStarter starting, OwnLoad load, SetWriter writer)
+    private Optional<LoadResult> await(
+            RetryingCluster cluster, LoadStarter starting, LoadOfRun load, RunFileSetWriter writer)
             throws StoppedException {
         boolean isHeld = new LoadWatch(cluster, settings, terminal).await(load);
         if (!isHeld) {
@@ -148,7 +149,7 @@ final class LoadJob implements AutoCloseable {
     }
 
     /** Saves the build of an export that is not to be loaded. The meta leader decides again when the load starts. */
-    private Optional<LoadResult> compareExport(PatientCluster cluster, LoadInput input)
+    private Optional<LoadResult> compareExport(RetryingCluster cluster, LoadInput input)
             throws IOException, StoppedException {
         Instant asOf = settings.conditions().asOf().orElse(null);
         if (asOf == null || settings.mode() != LoadMode.REPLACE) {
@@ -181,7 +182,8 @@ final class LoadJob implements AutoCloseable {
         return Optional.empty();
     }
 
-    private LoadInput.Prepared prepare(PatientCluster cluster, LoadInput input, SetWriter writer, int partitions)
+    private LoadInput.Prepared prepare(
+            RetryingCluster cluster, LoadInput input, RunFileSetWriter writer, int partitions)
             throws BuildException, SourceException, IOException, StoppedException {
         LoadInput.Prepared set = input.prepare(writer, writer.target().getAppId(), partitions);
         cluster.restartTimeout();
@@ -203,7 +205,7 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private void mark(OwnLoad load, RunDirectory.Marker marker) {
+    private void mark(LoadOfRun load, RunDirectory.Marker marker) {
         try {
             Objects.requireNonNull(opened).write(load.run(), marker, load.loadId());
         } catch (IOException e) {
@@ -212,7 +214,7 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private QueryLoadTargetResponse locateRoot(PatientCluster cluster, LoadInput input) throws StoppedException {
+    private QueryLoadTargetResponse locateRoot(RetryingCluster cluster, LoadInput input) throws StoppedException {
         try {
             return cluster.locate(settings.root(), null);
         } catch (ClientException e) {
@@ -227,7 +229,7 @@ final class LoadJob implements AutoCloseable {
     }
 
     /** Fails before the build where the start would be refused after it. */
-    private void requireSupported(PatientCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
+    private void requireSupported(RetryingCluster cluster, QueryLoadTargetResponse target) throws StoppedException {
         List<String> newer = new ArrayList<>(settings.optionsOfFormat7());
         if (settings.conditions().needsEnforcement()) {
             newer.add("the size guard (--force turns it off), --hold or --as-of");
@@ -263,7 +265,7 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private static void requireShared(RunDirectory runs, String run, PatientCluster cluster) throws StoppedException {
+    private static void requireShared(RunDirectory runs, String run, RetryingCluster cluster) throws StoppedException {
         String root = runs.rootInCluster().getPlace();
         try {
             cluster.locate(root, runs.pathBelowRoot(run, RunDirectory.Marker.OWNER));
@@ -279,7 +281,7 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private LoadResult forecast(PatientCluster cluster, LoadInput.Prepared set) throws StoppedException {
+    private LoadResult forecast(RetryingCluster cluster, LoadInput.Prepared set) throws StoppedException {
         QueryLoadTargetResponse target = cluster.target();
         if (target.getAppId() == 0) {
             return LoadResult.ofDryRun(
@@ -298,7 +300,7 @@ final class LoadJob implements AutoCloseable {
         return heed(forecast.verdict()).orElseGet(() -> LoadResult.ofDryRun(set, forecast.text() + note));
     }
 
-    private void cleanUp(RunDirectory runs, String run, PatientCluster cluster, LoadInput input) {
+    private void cleanUp(RunDirectory runs, String run, RetryingCluster cluster, LoadInput input) {
         if (!mayHaveStarted()) {
             // This needs no cluster, which may be the reason for the failure.
             try {
@@ -312,12 +314,12 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private void removeOldRuns(RunDirectory runs, PatientCluster cluster, LoadInput input) {
+    private void removeOldRuns(RunDirectory runs, RetryingCluster cluster, LoadInput input) {
         if (settings.isDryRun()) {
             return;
         }
         try {
-            new OldRuns(runs).removeAll(cluster::targetOnce, input.runSet());
+            new OldRunCleanup(runs).removeAll(cluster::targetOnce, input.runSet());
         } catch (IOException | ClientException e) {
             warnNotRemoved(e);
         }

@@ -5,7 +5,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.config.ConfigException;
-import dev.sluice.shell.StandardOutput;
+import dev.sluice.shell.cli.StandardOutput;
 import dev.sluice.shell.fileset.InterruptibleCommand;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -15,7 +15,7 @@ import java.util.Map;
 import picocli.CommandLine.ParameterException;
 
 /** Prints the result of a run on standard output, and a failure on standard error. */
-record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app, String mode) {
+record LoadReport(PrintWriter out, RunConsole terminal, boolean isJson, String app, String mode) {
     /** @param mayHaveStarted true if the cluster may have a load of the input, whose result is then unknown */
     static LoadFailure explain(Throwable failure, boolean mayHaveStarted) {
         if (failure instanceof StoppedException) {
@@ -32,7 +32,7 @@ record LoadReport(PrintWriter out, Terminal terminal, boolean isJson, String app
             if (refusal.error() == ErrorCode.ERR_VERSION_OUTDATED) {
                 return new LoadFailure(LoadFailure.Kind.NOT_NEWER, refusal.hint(), failure);
             }
-            return PatientCluster.isUnanswered(refusal)
+            return RetryingCluster.isUnanswered(refusal)
                             || refusal.error() == ErrorCode.ERR_BUSY
                             || refusal.error() == ErrorCode.ERR_STATE_FREEZED
                     ? new LoadFailure(LoadFailure.Kind.NOT_STARTED, message, failure)

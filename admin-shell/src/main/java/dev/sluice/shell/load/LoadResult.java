@@ -1,7 +1,7 @@
 package dev.sluice.shell.load;
 
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.Map;
  * @param isAttached true if another run had started the load
  */
 record LoadResult(String result, long loadId, boolean isAttached, long rows, long bytes, String message) {
-    static LoadResult of(String app, OwnLoad load, boolean isHeld, boolean isAttached) {
+    static LoadResult of(String app, LoadOfRun load, boolean isHeld, boolean isAttached) {
         StartRecord start = load.start();
         String rows = start.rows() == 0 && start.bytes() > 0
                 ? DisplayFormats.bytes(start.bytes())

@@ -20,12 +20,12 @@ import java.util.Optional;
 
 /** Finds the load that an earlier or concurrent run has started for the same input, or else starts one. */
 final class LoadStarter {
-    private final PatientCluster cluster;
+    private final RetryingCluster cluster;
     private final LoadSettings settings;
-    private final NewApp newApp;
-    private final SetWriter writer;
+    private final NewAppSettings newApp;
+    private final RunFileSetWriter writer;
     private final RunDirectory runs;
-    private final Terminal terminal;
+    private final RunConsole terminal;
     private final Clock clock;
 
     /** The newest load that had ended when this run began. */
@@ -34,7 +34,12 @@ final class LoadStarter {
     private boolean mayHaveStarted;
     private String awaited = "";
 
-    LoadStarter(PatientCluster cluster, LoadSettings settings, NewApp newApp, SetWriter writer, Clock clock) {
+    LoadStarter(
+            RetryingCluster cluster,
+            LoadSettings settings,
+            NewAppSettings newApp,
+            RunFileSetWriter writer,
+            Clock clock) {
         this.cluster = cluster;
         this.settings = settings;
         this.newApp = newApp;
@@ -59,16 +64,16 @@ final class LoadStarter {
         return findUnreported(target, runs.starts()).isPresent();
     }
 
-    Optional<OwnLoad> findStarted(QueryLoadTargetResponse target, String fingerprint) throws IOException {
+    Optional<LoadOfRun> findStarted(QueryLoadTargetResponse target, String fingerprint) throws IOException {
         Map<String, StartRecord> starts = runs.starts();
         for (TargetLoad load : target.getLoads()) {
-            Optional<OwnLoad> ofThisRun = OwnLoad.of(target.getAppId(), load, starts)
+            Optional<LoadOfRun> ofThisRun = LoadOfRun.of(target.getAppId(), load, starts)
                     .filter(own -> own.run().equals(writer.run()));
             if (ofThisRun.isPresent()) {
                 return ofThisRun;
             }
         }
-        Optional<OwnLoad> same = findUnreported(target, starts)
+        Optional<LoadOfRun> same = findUnreported(target, starts)
                 .filter(own -> own.start().fingerprint().equals(fingerprint));
         if (same.isPresent()) {
             terminal.say(
@@ -79,12 +84,12 @@ final class LoadStarter {
     }
 
     /** Whether this run has attached to a load whose rows have aged too much to stand for the input. */
-    boolean isStale(OwnLoad load) {
+    boolean isStale(LoadOfRun load) {
         return !load.run().equals(writer.run()) && load.start().isStale(clock.wallMs());
     }
 
     /** Gives up a stale load that has succeeded or is held, so that this run can start its own. */
-    void abandon(OwnLoad load, boolean isHeld) {
+    void abandon(LoadOfRun load, boolean isHeld) {
         terminal.say("the rows of load " + load.loadId() + " have expired or will soon: "
                 + (isHeld ? "canceling it, and " : "") + "loading again");
         if (isHeld) {
@@ -97,11 +102,11 @@ final class LoadStarter {
      * A load that was reported before this run began does not count, nor does one that another load or a rollback has followed, or that has
      * ended and is stale.
      */
-    private Optional<OwnLoad> findUnreported(QueryLoadTargetResponse target, Map<String, StartRecord> starts)
+    private Optional<LoadOfRun> findUnreported(QueryLoadTargetResponse target, Map<String, StartRecord> starts)
             throws IOException {
-        Optional<OwnLoad> latest = OwnLoad.latestEffective(target)
-                .flatMap(load ->
-                        OwnLoad.of(target.getAppId(), load, starts).filter(own -> load.isIsLoading() || !isStale(own)));
+        Optional<LoadOfRun> latest = LoadOfRun.latestEffective(target)
+                .flatMap(load -> LoadOfRun.of(target.getAppId(), load, starts)
+                        .filter(own -> load.isIsLoading() || !isStale(own)));
         boolean isReported = latest.isPresent()
                 && latest.get().loadId() <= endedBefore
                 && runs.read(latest.get().run(), RunDirectory.Marker.REPORTED, Long.class)
@@ -112,7 +117,7 @@ final class LoadStarter {
     /** A load, or the reason why none is needed. */
     sealed interface Outcome {}
 
-    record Started(OwnLoad load) implements Outcome {}
+    record Started(LoadOfRun load) implements Outcome {}
 
     record Served(ExportVerdict verdict) implements Outcome {}
 
@@ -120,7 +125,7 @@ final class LoadStarter {
         LoadInput.Prepared set = prepared;
         while (true) {
             QueryLoadTargetResponse target = cluster.target();
-            Optional<OwnLoad> load = findStarted(target, set.identity().fingerprint());
+            Optional<LoadOfRun> load = findStarted(target, set.identity().fingerprint());
             if (load.isPresent()) {
                 return new Started(load.get());
             }
@@ -183,9 +188,9 @@ final class LoadStarter {
             }
             OperationId id = started.id();
             terminal.say("started load " + id.id() + " of app '" + settings.app() + "'");
-            return Optional.of(new Started(new OwnLoad(id.appId(), id.id(), writer.run(), start)));
+            return Optional.of(new Started(new LoadOfRun(id.appId(), id.id(), writer.run(), start)));
         } catch (ClientException e) {
-            boolean isUnanswered = PatientCluster.isUnanswered(e);
+            boolean isUnanswered = RetryingCluster.isUnanswered(e);
             mayHaveStarted |= isUnanswered;
             if (!mayHaveStarted) {
                 // Another client's load of the same finished set must not be taken for this run's.

@@ -7,12 +7,12 @@ import dev.sluice.client.OperationId;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.RateMeter;
-import dev.sluice.shell.LoadView;
+import dev.sluice.shell.display.LoadView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.function.Supplier;
 
 /** Waits until a load has ended or is held. */
-record LoadWatch(PatientCluster cluster, LoadSettings settings, Terminal terminal) {
+record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole terminal) {
     static final String RUN_AGAIN = "the load may still complete; run the same command again to wait for it";
 
     private static final long DOWNLOAD_PAUSE_MS_MIN = 100;
@@ -30,7 +30,7 @@ record LoadWatch(PatientCluster cluster, LoadSettings settings, Terminal termina
      * Returns true if the load is held, and false if it has succeeded. A load ends only when every primary has been told that all
      * partitions have published it, so its rows are visible with {@code replica.read_epoch=committed} too.
      */
-    boolean await(OwnLoad load) throws StoppedException {
+    boolean await(LoadOfRun load) throws StoppedException {
         Supplier<LoadStatus> query = new OperationTracker(cluster.admin())
                 .followLoad(new OperationId(settings.app(), load.appId(), load.loadId()));
         RateMeter meter = new RateMeter();

@@ -24,11 +24,11 @@ final class RemoteFiles implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final Path temporary;
-    private final Terminal terminal;
+    private final RunConsole terminal;
     private final Map<Path, String> origins = new HashMap<>();
     private @Nullable DownloadDirectory directory;
 
-    RemoteFiles(Path temporary, Terminal terminal) {
+    RemoteFiles(Path temporary, RunConsole terminal) {
         this.temporary = temporary;
         this.terminal = terminal;
     }

@@ -9,7 +9,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.InputOptions;
 import java.io.IOException;
@@ -29,7 +29,7 @@ final class RowInput implements LoadInput {
     private final boolean isChangesOnly;
     private final Fingerprint fingerprint;
     private final Fingerprint rowOptions;
-    private final Terminal terminal;
+    private final RunConsole terminal;
     private final RowSource rows;
 
     /** Null for a stream, whose rows are fingerprinted during the build. */
@@ -42,7 +42,7 @@ final class RowInput implements LoadInput {
             boolean isChangesOnly,
             Fingerprint fingerprint,
             Fingerprint rowOptions,
-            Terminal terminal)
+            RunConsole terminal)
             throws IOException {
         this.arguments = arguments;
         this.isChangesOnly = isChangesOnly;
@@ -77,7 +77,7 @@ final class RowInput implements LoadInput {
     }
 
     @Override
-    public Prepared prepare(SetWriter writer, int appId, int partitions)
+    public Prepared prepare(RunFileSetWriter writer, int appId, int partitions)
             throws BuildException, SourceException, IOException, StoppedException {
         long startMs = new SystemClock().wallMs();
         Fingerprint streamed = new Fingerprint(List.of());
@@ -93,7 +93,7 @@ final class RowInput implements LoadInput {
         rows.warnings(new SystemClock().wallMs()).forEach(terminal::warn);
         return writer.prepared(
                 identity().orElseGet(() -> withOptions(new InputIdentity(streamed.text(), streamed.text()))),
-                Lifetime.of(result, startMs, RowReaders.shortestTtlSeconds(rows)),
+                SetValidity.of(result, startMs, RowReaders.shortestTtlSeconds(rows)),
                 partitions,
                 result.rows(),
                 result.bytes());

@@ -9,7 +9,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.shell.fileset.OpenSet;
+import dev.sluice.shell.fileset.OpenFileSet;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
 import java.io.InputStream;
@@ -85,7 +85,7 @@ final class RunDirectory implements AutoCloseable {
     }
 
     /** The directory that holds the set, if that is in this root. It must not be closed. */
-    Optional<RunDirectory> holderOf(RunSet set) throws IOException {
+    Optional<RunDirectory> holderOf(RunFileSet set) throws IOException {
         RunDirectory holder = sibling(set.clusterId().isEmpty() ? clusterId() : set.clusterId(), set.app());
         return holder.runs().contains(set.run()) ? Optional.of(holder) : Optional.empty();
     }
@@ -120,7 +120,7 @@ final class RunDirectory implements AutoCloseable {
 
     /** The location of the same set in the cluster's store, which may have another root. */
     FileSetLocation setInCluster(String run) {
-        return new FileSetLocation(Places.below(rootInCluster.getPath(), String.join("/", levels)), run, app);
+        return new FileSetLocation(ClusterPaths.below(rootInCluster.getPath(), String.join("/", levels)), run, app);
     }
 
     String pathBelowRoot(String run, Marker marker) {
@@ -129,8 +129,9 @@ final class RunDirectory implements AutoCloseable {
 
     Path temporaryDirectory(String run) {
         return temporary
-                .orElseGet(() ->
-                        Places.isUri(rootInCluster.getPlace()) ? OpenSet.temporaryDirectory() : Path.of(directory()))
+                .orElseGet(() -> ClusterPaths.isUri(rootInCluster.getPlace())
+                        ? OpenFileSet.temporaryDirectory()
+                        : Path.of(directory()))
                 .resolve(TOP + "-" + run);
     }
 
@@ -229,7 +230,7 @@ final class RunDirectory implements AutoCloseable {
     }
 
     private String directory(int depth) {
-        return Places.below(root.path(), String.join("/", levels.subList(0, depth)));
+        return ClusterPaths.below(root.path(), String.join("/", levels.subList(0, depth)));
     }
 
     private String path(String name) {

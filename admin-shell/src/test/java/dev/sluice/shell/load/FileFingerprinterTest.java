@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class FileFingerprinterTest {
-    private final Terminal terminal = new Terminal(new PrintWriter(Writer.nullWriter()));
+    private final RunConsole terminal = new RunConsole(new PrintWriter(Writer.nullWriter()));
 
     @TempDir
     private Path directory;

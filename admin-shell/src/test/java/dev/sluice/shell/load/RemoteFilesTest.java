@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RemoteFilesTest {
-    private final Terminal terminal = new Terminal(new PrintWriter(new StringWriter()));
+    private final RunConsole terminal = new RunConsole(new PrintWriter(new StringWriter()));
     private BlockStore store = LocalBlockStore.ofAbsolutePaths();
 
     @TempDir

@@ -5,7 +5,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;

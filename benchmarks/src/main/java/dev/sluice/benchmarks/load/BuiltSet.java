@@ -10,7 +10,7 @@ import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
-import dev.sluice.shell.TaskProgress;
+import dev.sluice.shell.display.TaskProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.RowWriter;
 import dev.sluice.client.Table;
-import dev.sluice.shell.TaskProgress;
+import dev.sluice.shell.display.TaskProgress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

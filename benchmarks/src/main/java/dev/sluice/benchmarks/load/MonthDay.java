@@ -1,6 +1,6 @@
 package dev.sluice.benchmarks.load;
 
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.Locale;
 import java.util.Map;

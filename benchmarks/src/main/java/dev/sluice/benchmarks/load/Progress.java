@@ -1,7 +1,7 @@
 package dev.sluice.benchmarks.load;
 
-import dev.sluice.shell.ConsoleCheck;
-import dev.sluice.shell.TaskProgress;
+import dev.sluice.shell.cli.ConsoleCheck;
+import dev.sluice.shell.display.TaskProgress;
 import java.io.PrintStream;
 
 /** Creates progress displays on standard error, separate from the results. */

@@ -6,7 +6,7 @@ import dev.sluice.client.AdminClient;
 import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
-import dev.sluice.shell.TaskProgress;
+import dev.sluice.shell.display.TaskProgress;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 
 /**

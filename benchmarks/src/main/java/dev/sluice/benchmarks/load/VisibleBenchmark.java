@@ -7,7 +7,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.dist.logging.Logging;
-import dev.sluice.shell.DisplayFormats;
+import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.fileset.ByteSize;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineMemory;
-import dev.sluice.shell.TlsArguments;
+import dev.sluice.shell.cli.TlsArguments;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;

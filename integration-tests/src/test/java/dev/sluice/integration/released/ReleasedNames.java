@@ -49,7 +49,7 @@ final class ReleasedNames {
     /** @param directory for a small cluster, which is queried for its commands, routes and metrics */
     static SortedSet<String> of(Path directory) throws Exception {
         ReleasedNames faces = new ReleasedNames();
-        faces.addCommands("sluice", new CommandLine(make("dev.sluice.dist.Sluice")));
+        faces.addCommands("sluice", new CommandLine(make(Class.forName("dev.sluice.dist.Sluice"))));
         faces.addOptions("meta-server", MetaOptions.schema());
         faces.addOptions("replica-server", ReplicaOptions.schema());
         OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, 1);
@@ -91,8 +91,11 @@ final class ReleasedNames {
 
     private void addShell(SluiceClient client) throws ReflectiveOperationException {
         PrintWriter nowhere = new PrintWriter(new StringWriter());
-        Object session = make("dev.sluice.shell.ShellSession", client, nowhere, nowhere, false, false, ZoneOffset.UTC);
-        Object shell = make("dev.sluice.shell.Shell", session);
+        // The package of the session class differs between releases.
+        Class<?> shellType = Class.forName("dev.sluice.shell.Shell");
+        Class<?> sessionType = shellType.getDeclaredConstructors()[0].getParameterTypes()[0];
+        Object session = make(sessionType, client, nowhere, nowhere, false, false, ZoneOffset.UTC);
+        Object shell = make(shellType, session);
         var commands = shell.getClass().getDeclaredMethod("commands");
         commands.setAccessible(true);
         addCommands("shell", (CommandLine) commands.invoke(shell));
@@ -129,8 +132,8 @@ final class ReleasedNames {
     }
 
     /** Calls the only constructor of a class, also of one that is not public. */
-    private static Object make(String name, Object... arguments) throws ReflectiveOperationException {
-        Constructor<?> constructor = Class.forName(name).getDeclaredConstructors()[0];
+    private static Object make(Class<?> type, Object... arguments) throws ReflectiveOperationException {
+        Constructor<?> constructor = type.getDeclaredConstructors()[0];
         constructor.setAccessible(true);
         return constructor.newInstance(arguments);
     }

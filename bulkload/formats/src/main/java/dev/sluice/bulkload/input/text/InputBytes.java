@@ -99,6 +99,8 @@ public final class InputBytes implements AutoCloseable {
     }
 
     /**
+     * Opens a stream, and detects its compression and encoding.
+     *
      * @param name used in error messages
      * @param bytesTotal 0 if unknown
      * @param encoding used if there is no byte order mark; if empty, UTF-8 unless the input is evidently UTF-16

@@ -1,0 +1,117 @@
+package dev.sluice.shell.cli;
+
+import dev.sluice.client.LoadConditions;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The options that say under which conditions a load is published. */
+public final class LoadConditionOptions {
+    @Option(
+            names = "--min-size",
+            paramLabel = "PERCENT",
+            converter = Percent.class,
+            description = {
+                "Fail a load of mode replace, before any download, if it has fewer than",
+                "PERCENT (0 to 100) of the current rows. Overrides the app env",
+                "bulk_load.min_size_percent."
+            })
+    private @Nullable Integer minSizePercent;
+
+    @Option(names = "--force", description = "Load the rows however few they are: overrides the size guard.")
+    private boolean force;
+
+    @Option(
+            names = "--hold",
+            description = "Stage the rows on every replica, but keep them invisible until publish_bulk_load.")
+    private boolean hold;
+
+    @Option(
+            names = "--as-of",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description = {
+                "Time of the set's snapshot, such as 2026-12-24T02:00:00Z. Client writes",
+                "and deletes since then win over the loaded rows. Needs the app env",
+                "replica.keep_writes_seconds."
+            })
+    private @Nullable Instant asOf;
+
+    @Option(
+            names = "--if-newer",
+            description = {
+                "With --mode replace and --as-of: refuse an export that is not newer than",
+                "the app's data, and succeed without loading if the app already serves it."
+            })
+    private boolean ifNewer;
+
+    public boolean isIfNewer() {
+        return ifNewer;
+    }
+
+    /** The threshold of the size guard that the options set: 0 with {@code --force}. */
+    public OptionalInt minSizePercent() {
+        if (force) {
+            return OptionalInt.of(0);
+        }
+        return minSizePercent == null ? OptionalInt.empty() : OptionalInt.of(minSizePercent);
+    }
+
+    /** Returns the chosen conditions. A command that guards by default adds {@link LoadConditions#withSizeGuard}. */
+    public LoadConditions conditions() {
+        LoadConditions conditions = LoadConditions.none();
+        if (minSizePercent != null) {
+            conditions = conditions.withMinSize(minSizePercent);
+        }
+        if (force) {
+            conditions = conditions.withForce();
+        }
+        if (hold) {
+            conditions = conditions.withHold();
+        }
+        if (asOf != null) {
+            conditions = conditions.withAsOf(asOf);
+        }
+        return conditions;
+    }
+
+    /** A time without an offset is refused: a wrong time zone would silently undo hours of writes. */
+    static final class Time implements ITypeConverter<Instant> {
+        private static final int YEAR_MAX = 9999;
+
+        @Override
+        public Instant convert(String text) {
+            OffsetDateTime time;
+            try {
+                time = OffsetDateTime.parse(text.replaceFirst(" ", "T").replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2"));
+            } catch (DateTimeParseException e) {
+                throw new TypeConversionException("'" + text + "': expected a time with its offset from UTC, such as"
+                        + " 2026-12-24T02:00:00Z or 2026-12-24T03:00:00+01:00");
+            }
+            if (time.toEpochSecond() <= 0 || time.getYear() >= YEAR_MAX) {
+                throw new TypeConversionException("'" + text + "': expected a past time after 1970");
+            }
+            return time.toInstant();
+        }
+    }
+
+    static final class Percent implements ITypeConverter<Integer> {
+        private static final Pattern PERCENT = Pattern.compile("(100|[0-9]{1,2})%?");
+
+        @Override
+        public Integer convert(String text) {
+            Matcher matcher = PERCENT.matcher(text);
+            if (!matcher.matches()) {
+                throw new TypeConversionException("'" + text + "': expected a whole percentage from 0 to 100");
+            }
+            return Integer.valueOf(matcher.group(1));
+        }
+    }
+}

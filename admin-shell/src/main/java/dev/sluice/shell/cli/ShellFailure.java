@@ -1,0 +1,8 @@
+package dev.sluice.shell.cli;
+
+/** Thrown when a command cannot be executed as given. The message tells the user what to do. */
+public final class ShellFailure extends RuntimeException {
+    public ShellFailure(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,327 @@
+package dev.sluice.shell.commands.app;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.common.data.PartitionHash;
+import dev.sluice.common.view.AppListView;
+import dev.sluice.common.view.AppView;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.admin.AppStatus;
+import dev.sluice.wire.admin.PatternMatchType;
+import dev.sluice.wire.admin.QueryConfigResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands that create, drop, recall, rename, list and select apps. */
+public final class AppCommands {
+    private AppCommands() {}
+
+    public static List<Object> all(ShellSession session) {
+        return List.of(
+                new Create(session),
+                new Drop(session),
+                new Recall(session),
+                new Rename(session),
+                new ListApps(session),
+                new ShowApp(session),
+                new Use(session));
+    }
+
+    @Command(
+            name = "create",
+            description = "Creates an app and waits until all its replicas are ready.",
+            footer = {
+                "Without -f, succeeds if the app already exists with the same settings.",
+                "",
+                "Examples:",
+                "  create orders",
+                "  create orders -p 16 -r 3 -e default_ttl=86400,rocksdb.allow_ingest_behind=true"
+            })
+    private static final class Create extends SessionCommand {
+        @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
+        private String name;
+
+        @Option(
+                names = {"-p", "--partition_count"},
+                defaultValue = "4",
+                description = "Number of partitions; some Pegasus clients need a power of two (default: 4).")
+        private int partitionCount;
+
+        @Option(
+                names = {"-r", "--replica_count"},
+                defaultValue = "3",
+                description = "Number of replicas per partition (default: 3).")
+        private int replicaCount;
+
+        @Option(
+                names = {"-f", "--fail_if_exist"},
+                description = "Fail if the app already exists, even with the same settings.")
+        private boolean failIfExists;
+
+        @Option(
+                names = {"-e", "--envs"},
+                split = ",",
+                paramLabel = "<key>=<value>",
+                description = "App envs (per-app settings).")
+        private Map<String, String> envs = new TreeMap<>();
+
+        @Option(
+                names = {"-w", "--wait_ms"},
+                defaultValue = "60000",
+                description = "How long to wait for the replicas (default: 60000).")
+        private int waitMs;
+
+        Create(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            AdminClient admin = session.admin();
+            int appId = admin.createApp(name, partitionCount, replicaCount, envs, failIfExists);
+            PartitionHash.findClientProblem(partitionCount).ifPresent(session::warn);
+            admin.awaitHealthy(name, waitMs);
+            session.printMessage(
+                    json,
+                    "create app \"" + name + "\" succeed",
+                    Map.of("app_id", appId, "app_name", name, "result", "create app succeed"));
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "drop",
+            description = "Drops an app. It can be recalled until it expires.",
+            footer = {
+                "When the dropped app expires, its data is permanently deleted.",
+                "",
+                "Examples:",
+                "  drop orders",
+                "  drop orders -r 3600"
+            })
+    private static final class Drop extends SessionCommand {
+        @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
+        private String name;
+
+        @Option(
+                names = {"-r", "--reserve_seconds"},
+                defaultValue = "0",
+                description = "Seconds until the dropped app expires (default: the cluster's setting).")
+        private long reserveSeconds;
+
+        Drop(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            if (reserveSeconds < 0) {
+                throw new ShellFailure("--reserve_seconds " + reserveSeconds + ": expected 0 or more");
+            }
+            session.admin().dropApp(name, reserveSeconds);
+            session.printMessage(json, "drop app \"" + name + "\" succeed");
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "recall",
+            description = "Recovers a dropped app ('ls -a' lists dropped apps).",
+            footer = {"Examples:", "  recall 7", "  recall 7 orders_of_yesterday"})
+    private static final class Recall extends SessionCommand {
+        @Parameters(index = "0", paramLabel = "<app_id>", description = "Id of the dropped app, as 'ls -a' shows it.")
+        private int appId;
+
+        @Parameters(
+                index = "1",
+                paramLabel = "<new_name>",
+                arity = "0..1",
+                defaultValue = "",
+                description = "Name of the recalled app (default: its previous name).")
+        private String newName;
+
+        Recall(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            AppInfo app = session.admin().recallApp(appId, newName);
+            session.printMessage(json, "recall app " + appId + " as \"" + app.getAppName() + "\" succeed");
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "rename",
+            description = "Renames an app.",
+            footer = {"Example: rename orders orders_of_today"})
+    private static final class Rename extends SessionCommand {
+        @Parameters(index = "0", paramLabel = "<old_name>", description = "Current name of the app.")
+        private String oldName;
+
+        @Parameters(index = "1", paramLabel = "<new_name>", description = "New name of the app.")
+        private String newName;
+
+        Rename(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().renameApp(oldName, newName);
+            session.printMessage(json, "rename app \"" + oldName + "\" to \"" + newName + "\" succeed");
+            return ExitCodes.DONE;
+        }
+    }
+
+    /** How a name matches a pattern. */
+    private enum Match {
+        EXACT(PatternMatchType.PMT_MATCH_EXACT),
+        ANYWHERE(PatternMatchType.PMT_MATCH_ANYWHERE),
+        PREFIX(PatternMatchType.PMT_MATCH_PREFIX),
+        POSTFIX(PatternMatchType.PMT_MATCH_POSTFIX);
+
+        private final PatternMatchType type;
+
+        Match(PatternMatchType type) {
+            this.type = type;
+        }
+    }
+
+    @Command(
+            name = "ls",
+            description = "Lists the apps.",
+            footer = {"Examples:", "  ls -d", "  ls -s dropped", "  ls -p test_ -m prefix"})
+    private static final class ListApps extends SessionCommand {
+        @Option(
+                names = {"-a", "--all"},
+                description = "Include dropped apps.")
+        private boolean all;
+
+        @Option(
+                names = {"-d", "--detailed"},
+                description = "Also show app health, and what partitions without a primary are waiting for.")
+        private boolean detailed;
+
+        @Option(
+                names = {"-s", "--status"},
+                defaultValue = "",
+                description = "List only apps with this status: available, creating, dropping, dropped, recalling.")
+        private String status;
+
+        @Option(
+                names = {"-p", "--app_name_pattern"},
+                defaultValue = "",
+                description = "List only apps whose name matches this pattern.")
+        private String pattern;
+
+        @Option(
+                names = {"-m", "--match_type"},
+                defaultValue = "anywhere",
+                description = "How the pattern is matched: exact, anywhere, prefix or postfix (default: anywhere).")
+        private Match match;
+
+        ListApps(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            List<AppInfo> apps = session.admin().listApps(requestedStatus(), pattern, match.type).stream()
+                    .filter(app -> all || !status.isEmpty() || app.getStatus() != AppStatus.AS_DROPPED)
+                    .toList();
+            if (!detailed) {
+                session.print(json, AppListView.of(apps, session.zone()).tables());
+                return ExitCodes.DONE;
+            }
+            Map<String, QueryConfigResponse> configurations = new TreeMap<>();
+            for (AppInfo app : AppListView.available(apps)) {
+                configurations.put(app.getAppName(), session.admin().queryConfig(app.getAppName()));
+            }
+            List<TextTable> tables = new ArrayList<>(List.of(
+                    AppListView.detailed(apps, session.zone(), configurations).tables()));
+            WaitingPartitions.describe(session.admin(), configurations).ifPresent(tables::add);
+            session.print(json, tables.toArray(TextTable[]::new));
+            return ExitCodes.DONE;
+        }
+
+        private AppStatus requestedStatus() {
+            if (status.isEmpty() || status.equals("all")) {
+                return AppStatus.AS_INVALID;
+            }
+            try {
+                return AppStatus.valueOf("AS_" + status.toUpperCase(Locale.ROOT));
+            } catch (IllegalArgumentException e) {
+                throw new ShellFailure("'" + status
+                        + "' is not a valid status: expected all, available, creating, dropping, dropped or recalling");
+            }
+        }
+    }
+
+    @Command(
+            name = "app",
+            description = "Shows the details of an app.",
+            footer = {"Example: app orders -d"})
+    private static final class ShowApp extends SessionCommand {
+        @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
+        private String name;
+
+        @Option(
+                names = {"-d", "--detailed"},
+                description = "Also show which servers hold the replicas.")
+        private boolean detailed;
+
+        ShowApp(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            AppView view = AppView.of(name, session.admin().queryConfig(name), detailed);
+            session.print(json, view.tables());
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(name = "use", description = "Selects the app for data commands, or shows the current app.")
+    private static final class Use extends SessionCommand {
+        @Parameters(paramLabel = "<app_name>", arity = "0..1", defaultValue = "", description = "Name of the app.")
+        private String name;
+
+        @Option(
+                names = {"-e", "--epoch"},
+                paramLabel = "<epoch>",
+                description = "Read the snapshot at this epoch (see 'epochs'). Writes are not allowed.")
+        private long epoch;
+
+        Use(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            if (name.isEmpty()) {
+                session.printMessage(
+                        json,
+                        "app in use: " + session.requireTableName()
+                                + (session.epochInUse() == 0 ? "" : " at epoch " + session.epochInUse()));
+                return ExitCodes.DONE;
+            }
+            session.admin().app(name);
+            session.use(name, epoch);
+            session.printMessage(json, "OK");
+            return ExitCodes.DONE;
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package dev.sluice.shell.commands.bulkload;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.client.AdminClient;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.wire.admin.PartitionConfiguration;
+import dev.sluice.wire.admin.QueryConfigResponse;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The generations that an app's primaries retain.
+ *
+ * @param partitions each partition's generations, keyed by partition index and then by generation id
+ */
+record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>> partitions) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * One generation of one partition.
+     *
+     * @param writes rows written since this generation became current; 0 if it is not current
+     * @param replacedBy id of the load or rollback that last replaced it; 0 if it is current or the id was not recorded
+     * @param empty true if the generation is not current and is known to hold no rows
+     */
+    record Generation(boolean current, long writes, long replacedBy, boolean empty, Lacks lacks) {}
+
+    /**
+     * What a generation lacks of the current one, and a rollback to it would hide.
+     *
+     * @param mergedRows rows and deletes that loads have merged
+     * @param canKeepWrites true if a rollback is known to be able to keep the writes
+     */
+    record Lacks(long writes, long mergedRows, boolean canKeepWrites) {
+        static final Lacks NOTHING = new Lacks(0, 0, true);
+
+        private Lacks plus(Lacks other) {
+            return new Lacks(
+                    writes + other.writes, mergedRows + other.mergedRows, canKeepWrites && other.canKeepWrites);
+        }
+    }
+
+    /** Queries every primary. Throws {@link ShellFailure} if a partition has no primary or a reply is unusable. */
+    static AppGenerations query(AdminClient admin, String app) {
+        QueryConfigResponse config = admin.queryConfig(app);
+        SortedMap<Integer, SortedMap<Long, Generation>> found = new TreeMap<>();
+        Map<HostPort, JsonNode> answers = new TreeMap<>();
+        for (PartitionConfiguration partition : config.getPartitions()) {
+            int index = Wire.gpid(partition.getPid()).partitionIndex();
+            HostPort primary = Wire.find(partition.getPrimary())
+                    .orElseThrow(() -> new ShellFailure("partition " + config.getAppId() + "." + index
+                            + " has no primary, so its generations are unknown; retry when it has a primary"));
+            JsonNode answer = answers.computeIfAbsent(primary, server -> query(admin, server, config.getAppId()));
+            String gpid = config.getAppId() + "." + index;
+            SortedMap<Long, Generation> kept = new TreeMap<>();
+            for (JsonNode replica : answer) {
+                if (replica.path("gpid").asText().equals(gpid)) {
+                    for (JsonNode each : replica.path("generations")) {
+                        kept.put(
+                                each.path("id").asLong(),
+                                new Generation(
+                                        each.path("current").asBoolean(),
+                                        each.path("writes").asLong(),
+                                        each.path("replaced_by").asLong(),
+                                        each.path("empty").asBoolean(),
+                                        lacks(each, replica.path("generations"))));
+                    }
+                }
+            }
+            if (kept.isEmpty()) {
+                throw new ShellFailure(
+                        primary + " did not report partition " + gpid + "; the replica may be moving, try again");
+            }
+            found.put(index, kept);
+        }
+        return new AppGenerations(app, found);
+    }
+
+    /** Servers before format version 8 report only the rows since the last switch, as writes of the current generation. */
+    private static Lacks lacks(JsonNode generation, JsonNode all) {
+        long sinceSwitch = generation.path("current").asBoolean()
+                ? 0
+                : all.findValues("writes").stream().mapToLong(JsonNode::asLong).sum();
+        return new Lacks(
+                generation.path("lacks_writes").asLong(sinceSwitch),
+                generation.path("lacks_merged_rows").asLong(),
+                generation.path("can_keep_writes").asBoolean());
+    }
+
+    private static JsonNode query(AdminClient admin, HostPort server, int appId) {
+        String answer = admin.remoteCommand(server, "replica.generations", List.of(Integer.toString(appId)));
+        try {
+            return JSON.readTree(answer);
+        } catch (JsonProcessingException e) {
+            throw new ShellFailure(server + " sent an unexpected reply to replica.generations: " + answer);
+        }
+    }
+
+    /** Returns the generation that all partitions served before the current one. Throws {@link ShellFailure} if gone or ambiguous. */
+    long previous() {
+        TreeSet<Long> found = new TreeSet<>();
+        partitions.forEach((index, kept) -> found.add(previous(index, kept)));
+        if (found.size() > 1) {
+            throw ambiguousPrevious("its partitions served different generations before their current ones: " + found);
+        }
+        return found.first();
+    }
+
+    private long previous(int index, SortedMap<Long, Generation> kept) {
+        List<Map.Entry<Long, Generation>> others = kept.entrySet().stream()
+                .filter(each -> !each.getValue().current())
+                .toList();
+        Map.Entry<Long, Generation> last = others.stream()
+                .max(Comparator.comparingLong(each -> each.getValue().replacedBy()))
+                .orElseThrow(() -> new ShellFailure("partition " + index + " of app '" + app
+                        + "' retains no previous generation: "
+                        + "there is nothing to roll back to (only loads of mode replace leave a previous generation, "
+                        + "and retention is limited by count and age)"));
+        if (last.getValue().replacedBy() == 0) {
+            if (others.size() > 1) {
+                throw ambiguousPrevious("an older release replaced its generations, and did not record their order");
+            }
+            if (last.getValue().empty() && isEmptyEverywhere(last.getKey())) {
+                throw ambiguousPrevious(
+                        "generation " + last.getKey()
+                                + " is empty, and an older release did not record whether it was served or only preceded a restore");
+            }
+        }
+        return last.getKey();
+    }
+
+    boolean isEmptyEverywhere(long id) {
+        return partitions.values().stream()
+                .map(kept -> kept.get(id))
+                .allMatch(generation -> generation == null || generation.empty());
+    }
+
+    private ShellFailure ambiguousPrevious(String reason) {
+        return new ShellFailure("the previous generation of app '" + app + "' is not known: " + reason
+                + "; choose a generation from query_generations and specify it with -g");
+    }
+
+    /** Throws {@link ShellFailure} unless every partition retains the generation. */
+    void requireKept(long id) {
+        if (!retainedByAllPartitions().contains(id)) {
+            throw new ShellFailure("generation " + id + " is not retained by every partition of app '" + app
+                    + "'; expected one of " + retainedByAllPartitions());
+        }
+    }
+
+    /** Sums up what the generation lacks in all partitions. */
+    Lacks lacksOf(long id) {
+        return partitions.values().stream()
+                .flatMap(kept -> Stream.ofNullable(kept.get(id)))
+                .map(Generation::lacks)
+                .reduce(Lacks.NOTHING, Lacks::plus);
+    }
+
+    private TreeSet<Long> retainedByAllPartitions() {
+        TreeSet<Long> common = new TreeSet<>();
+        partitions.values().forEach(kept -> common.addAll(kept.keySet()));
+        partitions.values().forEach(kept -> common.retainAll(kept.keySet()));
+        return common;
+    }
+}

@@ -1,0 +1,567 @@
+package dev.sluice.shell.commands.bulkload;
+
+import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadSource;
+import dev.sluice.client.LoadStatus;
+import dev.sluice.client.OperationId;
+import dev.sluice.client.OperationTracker.Forecast;
+import dev.sluice.client.OperationTracker.StartedLoad;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.command.JsonText;
+import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.time.SystemClock;
+import dev.sluice.common.view.CountFormat;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.LoadConditionOptions;
+import dev.sluice.shell.cli.LoadPriorityOption;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.session.JsonOption;
+import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
+import dev.sluice.shell.session.Watch;
+import dev.sluice.wire.bulkload.BulkLoadControlType;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.ExportOrder;
+import dev.sluice.wire.bulkload.ExportVerdict;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Bulk load commands, with the same flags and messages as the Pegasus shell. */
+public final class LoadCommands {
+    private LoadCommands() {}
+
+    public static List<Object> all(ShellSession session) {
+        return List.of(
+                new Start(session),
+                new PublishCommand(session),
+                new Query(session),
+                new Pause(session),
+                new Restart(session),
+                new Cancel(session),
+                new Clear(session),
+                new LoadHistoryCommand(session),
+                new Generations(session),
+                new Rollback(session));
+    }
+
+    private static final class AppOption {
+        @Option(
+                names = {"-a", "--app_name"},
+                defaultValue = "",
+                description = "App name.")
+        private String name;
+
+        private String require() {
+            return required("app_name", name);
+        }
+    }
+
+    private static String required(String option, String value) {
+        if (value.isEmpty()) {
+            throw new ShellFailure(option + " should not be empty");
+        }
+        return value;
+    }
+
+    /** Runs the call and prints its result. A rejection is printed in the Pegasus shell's error format. */
+    private static int attempt(ShellSession session, JsonOption json, String verb, Supplier<String> call) {
+        try {
+            session.printMessage(json, call.get());
+            return ExitCodes.DONE;
+        } catch (ClientException e) {
+            return refused(session, json, verb, e);
+        }
+    }
+
+    /** Starts a load, prints {@code started}, and watches that load if asked to. */
+    private static int start(
+            ShellSession session,
+            JsonOption json,
+            String verb,
+            Supplier<OperationId> call,
+            String started,
+            boolean watch) {
+        OperationId load;
+        try {
+            load = call.get();
+        } catch (ClientException e) {
+            return refused(session, json, verb, e);
+        }
+        session.printMessage(json, started);
+        return watch ? watch(session, json, load) : ExitCodes.DONE;
+    }
+
+    static int refused(ShellSession session, JsonOption json, String verb, ClientException e) {
+        return refused(session, json, verb, e.error(), e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
+    }
+
+    private static int refused(ShellSession session, JsonOption json, String verb, ErrorCode error, String hint) {
+        if (session.json(json)) {
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("error", error.name());
+            fields.put("message", verb + " bulk load failed");
+            fields.put("hint", hint);
+            session.err().print(JsonText.indented(fields) + "\n");
+        } else {
+            session.err().println(verb + " bulk load failed, error=" + error + " [hint:\"" + hint + "\"]");
+        }
+        session.err().flush();
+        return ExitCodes.FAILED;
+    }
+
+    /** Shows progress until the load ends or the user interrupts; fails unless the load succeeded. JSON output has only the final status. */
+    public static int watch(ShellSession session, JsonOption json, OperationId load) {
+        return watch(session, json, load, false);
+    }
+
+    /** @param untilHeld whether a load that is staged and held is a success too */
+    private static int watch(ShellSession session, JsonOption json, OperationId load, boolean untilHeld) {
+        Predicate<LoadStatus> isHeld = status -> untilHeld && status.isHeld();
+        Clock clock = new SystemClock();
+        RateMeter percentMeter = new RateMeter();
+        LoadStatus end = Watch.until(
+                session,
+                json,
+                session.tracker().followLoad(load),
+                isHeld.or(LoadStatus::isEnded),
+                (status, display) -> {
+                    LoadView view = new LoadView(status, percentMeter);
+                    percentMeter.record(clock.nowMs(), view.percent());
+                    view.showOn(display);
+                });
+        if (session.json(json)) {
+            session.print(json, LoadTables.of(end, LoadTables.ALL, false));
+        } else if (!end.isEnded() && !isHeld.test(end)) {
+            session.out()
+                    .println("the load continues; query_bulk_load_status -a " + end.app()
+                            + " --watch shows its progress");
+        }
+        return isHeld.test(end) || (end.isEnded() && end.status() == BulkLoadStatus.BLS_SUCCEED)
+                ? ExitCodes.DONE
+                : ExitCodes.FAILED;
+    }
+
+    @Command(name = "start_bulk_load", description = "Loads a file set into an app.")
+    private static final class Start extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        @Option(
+                names = {"-c", "--cluster_name"},
+                defaultValue = "",
+                description = "The cluster name in the path of the file set.")
+        private String clusterName;
+
+        @Option(
+                names = {"-p", "--file_provider_type"},
+                defaultValue = "",
+                description = "Block store: the name of a [block_service.<name>] section.")
+        private String provider;
+
+        @Option(
+                names = {"-r", "--root_path"},
+                defaultValue = "",
+                description = "Root path of the file set in the block store.")
+        private String rootPath;
+
+        @Option(
+                names = {"-i", "--ingest_behind"},
+                description = "Existing rows take precedence over loaded rows (same as --mode behind).")
+        private boolean ingestBehind;
+
+        @Option(
+                names = {"-m", "--mode"},
+                defaultValue = "merge",
+                paramLabel = "MODE",
+                description = {
+                    "How loaded rows combine with existing rows (default: merge).",
+                    "merge: loaded rows overwrite existing rows; other rows are kept.",
+                    "behind: existing rows and deletions take precedence; requires the env",
+                    "  rocksdb.allow_ingest_behind=true, set when the app is created.",
+                    "replace: loaded rows replace all data; the previous rows are retained for",
+                    "  rollback_bulk_load."
+                })
+        private String mode;
+
+        @Mixin
+        private LoadPriorityOption priority;
+
+        @Mixin
+        private LoadConditionOptions conditions;
+
+        @Option(
+                names = "--dry-run",
+                description = "Run only the checks that need no download, and show what would be downloaded where.")
+        private boolean dryRun;
+
+        @Option(
+                names = {"-w", "--watch"},
+                description = "Show progress until the load ends, or with --hold until it is staged.")
+        private boolean watch;
+
+        Start(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            LoadMode chosen = mode();
+            if (ingestBehind && chosen == LoadMode.REPLACE) {
+                throw new ShellFailure("--ingest_behind and --mode replace are mutually exclusive");
+            }
+            LoadSource source = new LoadSource(
+                    app.require(),
+                    required("cluster_name", clusterName),
+                    required("file_provider_type", provider),
+                    required("root_path", rootPath),
+                    ingestBehind ? LoadMode.BEHIND : chosen,
+                    priority.value());
+            ExportCheck check = new ExportCheck().setIfNewer(conditions.isIfNewer());
+            if (dryRun) {
+                return attempt(session, json, "start", () -> {
+                    Forecast forecast = session.tracker().forecast(source, conditions.conditions(), check);
+                    warnIfOlder(forecast.verdict());
+                    return forecast.text();
+                });
+            }
+            StartedLoad load;
+            try {
+                load = session.tracker().start(source, conditions.conditions(), check);
+            } catch (ClientException e) {
+                return refused(session, json, "start", e);
+            }
+            if (load.verdict().getOrder() == ExportOrder.SERVED) {
+                String message = load.verdict().getMessage();
+                session.printMessage(
+                        json, message, new TreeMap<>(Map.of("result", "already_served", "message", message)));
+                return ExitCodes.DONE;
+            }
+            warnIfOlder(load.verdict());
+            if (load.isSizeGuarded() && !watch) {
+                LoadStatus verdict = awaitSizeGuard(load.id());
+                if (verdict.status() == BulkLoadStatus.BLS_FAILED) {
+                    return refused(session, json, "start", verdict.error(), verdict.hint());
+                }
+                if (checksSize(verdict)) {
+                    throw new ShellFailure("the load continues; query_bulk_load_status -a " + verdict.app()
+                            + " --watch shows its progress");
+                }
+            }
+            printStarted(load.id().id());
+            return watch
+                    ? watch(session, json, load.id(), conditions.conditions().holds())
+                    : ExitCodes.DONE;
+        }
+
+        private void printStarted(long loadId) {
+            String started = "start bulk load succeed";
+            if (conditions.conditions().holds()) {
+                Map<String, Object> fields = new LinkedHashMap<>();
+                fields.put("result", started);
+                fields.put("load_id", loadId);
+                session.printMessage(json, started + ", load id " + loadId, fields);
+            } else {
+                session.printMessage(json, started);
+            }
+        }
+
+        private void warnIfOlder(ExportVerdict verdict) {
+            if (verdict.getOrder() == ExportOrder.OLDER) {
+                session.err().println("WARNING: " + verdict.getMessage());
+                session.err().flush();
+            }
+        }
+
+        /** Waits until the set is accepted, or until the failed load has ended, so that the next one can start. */
+        private LoadStatus awaitSizeGuard(OperationId load) {
+            return Watch.until(
+                    session,
+                    json,
+                    session.tracker().followLoad(load),
+                    status -> status.status() == BulkLoadStatus.BLS_FAILED ? status.isEnded() : !checksSize(status),
+                    (status, display) -> {});
+        }
+
+        private static boolean checksSize(LoadStatus status) {
+            return status.details().map(LoadStatus.Details::checksSize).orElse(false);
+        }
+
+        private LoadMode mode() {
+            return switch (mode.toLowerCase(Locale.ROOT)) {
+                case "merge" -> LoadMode.MERGE;
+                case "behind" -> LoadMode.BEHIND;
+                case "replace" -> LoadMode.REPLACE;
+                default -> throw new ShellFailure("mode '" + mode + "': expected merge, behind or replace");
+            };
+        }
+    }
+
+    @Command(
+            name = "query_bulk_load_status",
+            description = "Shows the progress of the current load, or the result of the last load.")
+    private static final class Query extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        @Option(
+                names = {"-i", "--partition_index"},
+                defaultValue = "-1",
+                description = "Show only this partition (default: all).")
+        private int partitionIndex;
+
+        @Option(
+                names = {"-d", "--detailed"},
+                description = "Also show each partition, or each replica of the selected partition.")
+        private boolean detailed;
+
+        @Option(
+                names = {"-w", "--watch"},
+                description = "Show progress until the load ends; exit with 0 if it succeeded.")
+        private boolean watch;
+
+        Query(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            String name = app.require();
+            if (watch) {
+                return watch(session, json, OperationId.latestOf(name));
+            }
+            LoadStatus status;
+            try {
+                status = session.admin().queryBulkLoad(name);
+            } catch (ClientException e) {
+                return refused(session, json, "query", e);
+            }
+            if (partitionIndex < -1 || partitionIndex >= status.partitions().size()) {
+                return refused(session, json, "query", ErrorCode.ERR_INVALID_PARAMETERS, "invalid partition index");
+            }
+            session.print(json, LoadTables.of(status, partitionIndex, detailed));
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(name = "pause_bulk_load", description = "Pauses the downloads of a load. Verified files are kept.")
+    private static final class Pause extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        Pause(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            return control(session, json, app.require(), "pause", BulkLoadControlType.BLC_PAUSE);
+        }
+    }
+
+    @Command(name = "restart_bulk_load", description = "Resumes a paused load.")
+    private static final class Restart extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        Restart(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            return control(session, json, app.require(), "restart", BulkLoadControlType.BLC_RESTART);
+        }
+    }
+
+    @Command(
+            name = "cancel_bulk_load",
+            description = "Cancels a load that is not yet published, and discards its data.")
+    private static final class Cancel extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        @Option(
+                names = {"-f", "--forced"},
+                description = "Accepted for Pegasus compatibility. A published load still cannot be canceled.")
+        private boolean forced;
+
+        Cancel(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            return control(
+                    session,
+                    json,
+                    app.require(),
+                    "cancel",
+                    forced ? BulkLoadControlType.BLC_FORCE_CANCEL : BulkLoadControlType.BLC_CANCEL);
+        }
+    }
+
+    @Command(name = "clear_bulk_load", description = "Clears the result of the last load.")
+    private static final class Clear extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        Clear(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            String name = app.require();
+            return attempt(session, json, "clear", () -> session.admin().clearBulkLoad(name));
+        }
+    }
+
+    @Command(
+            name = "query_generations",
+            description = "Lists an app's retained generations. Each load of mode replace creates a generation.")
+    private static final class Generations extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        Generations(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            TextTable table = TextTable.columns(
+                    "generations",
+                    "pidx",
+                    "generation",
+                    "current",
+                    "writes_since",
+                    "replaced_by",
+                    "lacks_writes",
+                    "lacks_merged",
+                    "empty");
+            AppGenerations.query(session.admin(), app.require())
+                    .partitions()
+                    .forEach((index, kept) -> kept.forEach((id, generation) -> table.add(
+                            index,
+                            id,
+                            generation.current(),
+                            generation.current() ? generation.writes() : "-",
+                            generation.replacedBy() == 0 ? "-" : generation.replacedBy(),
+                            generation.current() ? "-" : generation.lacks().writes(),
+                            generation.current() ? "-" : generation.lacks().mergedRows(),
+                            generation.current() ? "-" : generation.empty())));
+            session.print(json, table);
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "rollback_bulk_load",
+            description = {
+                "Rolls an app back to a generation that a load of mode replace superseded.",
+                "All partitions switch, or none. Only --hide-writes hides later writes or merged rows.",
+                "They are not deleted: the current generation is retained, and another rollback returns to it."
+            })
+    private static final class Rollback extends SessionCommand {
+        @Mixin
+        private AppOption app;
+
+        @Option(
+                names = {"-g", "--generation"},
+                paramLabel = "ID",
+                description = "Target generation; see query_generations (default: the previously served generation).")
+        private Long generation;
+
+        @Option(
+                names = "--hide-writes",
+                description =
+                        "Roll back even if this hides client writes or merged rows that the target generation lacks.")
+        private boolean hideWrites;
+
+        @Option(
+                names = "--keep-writes",
+                description = "Keep client writes and deletes visible. Needs the app env replica.keep_writes_seconds.")
+        private boolean keepWrites;
+
+        @Option(
+                names = {"-w", "--watch"},
+                description = "Show progress until the rollback ends; exit with 0 if it succeeded.")
+        private boolean watch;
+
+        Rollback(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            String name = app.require();
+            if (keepWrites && hideWrites) {
+                throw new ShellFailure("--keep-writes and --hide-writes are mutually exclusive");
+            }
+            AppGenerations kept = AppGenerations.query(session.admin(), name);
+            long target = generation == null ? kept.previous() : generation;
+            kept.requireKept(target);
+            AppGenerations.Lacks lacks = kept.lacksOf(target);
+            requireConsent(name, target, lacks);
+            long hidden = hideWrites ? lacks.writes() + lacks.mergedRows() : 0;
+            boolean empties = kept.isEmptyEverywhere(target);
+            String emptiness = (keepWrites ? "only the kept client writes" : "no rows")
+                    + "; another rollback returns to the loaded rows";
+            if (empties) {
+                session.warn("generation " + target + " is empty, so app '" + name + "' will have " + emptiness);
+            }
+            // Where it can, a rollback without a flag also keeps the writes that arrive after the check.
+            boolean keeps = keepWrites || (!hideWrites && lacks.canKeepWrites());
+            int code = start(
+                    session,
+                    json,
+                    "rollback",
+                    () -> session.tracker().startRollback(name, target, keeps),
+                    "rollback to generation " + target + " started"
+                            + (hidden > 0 ? ", hiding " + CountFormat.of(hidden, "row") : "")
+                            + (empties ? "; that generation is empty" : ""),
+                    watch);
+            if (empties && watch && code == ExitCodes.DONE) {
+                session.warn("app '" + name + "' now has " + emptiness);
+            }
+            return code;
+        }
+
+        private void requireConsent(String name, long target, AppGenerations.Lacks lacks) {
+            String wouldHide = "rolling app '" + name + "' back to generation " + target + " would hide ";
+            String written = CountFormat.of(lacks.writes(), "row") + " written since the switch";
+            String proceed = "; use --hide-writes to proceed (hidden rows are retained in their generation)";
+            if (lacks.mergedRows() > 0 && !hideWrites) {
+                throw new ShellFailure(wouldHide + CountFormat.of(lacks.mergedRows(), "merged row")
+                        + " (including deletes), which no rollback can keep"
+                        + (lacks.writes() > 0 && !keepWrites ? ", and " + written : "") + proceed
+                        + ", or load the earlier set again with --as-of; then repeat the merges");
+            }
+            if (lacks.writes() > 0 && !hideWrites && !keepWrites) {
+                throw new ShellFailure(
+                        wouldHide + written + proceed + (lacks.canKeepWrites() ? ", or --keep-writes" : ""));
+            }
+        }
+    }
+
+    private static int control(
+            ShellSession session, JsonOption json, String app, String verb, BulkLoadControlType type) {
+        return attempt(session, json, verb, () -> {
+            session.admin().controlBulkLoad(app, type);
+            return verb + " bulk load succeed";
+        });
+    }
+}

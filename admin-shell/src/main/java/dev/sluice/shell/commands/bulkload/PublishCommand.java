@@ -1,0 +1,105 @@
+package dev.sluice.shell.commands.bulkload;
+
+import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadStatus;
+import dev.sluice.client.OperationTracker.Approval;
+import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.display.ProgressDisplay;
+import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
+import dev.sluice.shell.session.Watch;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "publish_bulk_load",
+        description = {
+            "Publishes loads that were started with --hold, and waits for the result.",
+            "Several apps are published at one epoch: all of them, or none. Exits with 0",
+            "only if the loads are published."
+        })
+final class PublishCommand extends SessionCommand {
+    @Option(
+            names = {"-a", "--app_name"},
+            required = true,
+            split = ",",
+            paramLabel = "APP",
+            description = "App names, separated by commas.")
+    private List<String> apps = new ArrayList<>();
+
+    @Option(
+            names = "--load-id",
+            split = ",",
+            paramLabel = "ID",
+            description = "Publish only these loads: one id for each app, in the same order. Succeeds if they are"
+                    + " already published, so the command can be retried.")
+    private List<Long> loadIds = new ArrayList<>();
+
+    @Option(
+            names = {"-w", "--watch"},
+            description = "Has no effect: the command always waits.")
+    @SuppressWarnings("UnusedVariable")
+    private boolean watch;
+
+    PublishCommand(ShellSession session) {
+        super(session);
+    }
+
+    @Override
+    public Integer call() {
+        Approval approval;
+        try {
+            approval = session.tracker().publishLoads(apps, loadIds);
+        } catch (ClientException e) {
+            return LoadCommands.refused(session, json, "publish", e);
+        }
+        if (!approval.note().isEmpty() && !session.json(json)) {
+            session.out().println(approval.note());
+        }
+        List<Supplier<LoadStatus>> queries =
+                approval.loads().stream().map(session.tracker()::followLoad).toList();
+        List<LoadStatus> ends = Watch.until(
+                session,
+                json,
+                () -> queries.stream().map(Supplier::get).toList(),
+                PublishCommand::isSettled,
+                PublishCommand::show);
+        if (session.json(json)) {
+            TextTable table = TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint", "load_id");
+            ends.forEach(end ->
+                    table.add(end.app(), end.status(), isVisible(end) ? approval.note() : end.hint(), end.loadId()));
+            session.print(json, table);
+        } else if (!isSettled(ends)) {
+            session.out().println("the publish continues; query_bulk_load_status -a APP --watch shows its progress");
+        }
+        return ends.stream().allMatch(PublishCommand::isVisible) ? ExitCodes.DONE : ExitCodes.FAILED;
+    }
+
+    /** When one load ends without being published, the others are held again. */
+    private static boolean isSettled(List<LoadStatus> loads) {
+        return loads.stream().allMatch(load -> load.isEnded() || load.isHeld())
+                || loads.stream().anyMatch(load -> load.isEnded() && !isVisible(load));
+    }
+
+    private static boolean isVisible(LoadStatus load) {
+        return load.isEnded() && load.status() == BulkLoadStatus.BLS_SUCCEED;
+    }
+
+    private static void show(List<LoadStatus> loads, ProgressDisplay display) {
+        StringBuilder step = new StringBuilder();
+        List<String> lines = new ArrayList<>();
+        for (LoadStatus load : loads) {
+            LoadView view = new LoadView(load, new RateMeter());
+            step.append(view.step()).append('\n');
+            lines.addAll(view.summary());
+        }
+        display.showStep(step.toString(), lines);
+    }
+}

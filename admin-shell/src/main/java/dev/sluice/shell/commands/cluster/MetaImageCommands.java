@@ -1,0 +1,117 @@
+package dev.sluice.shell.commands.cluster;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.common.command.JsonText;
+import dev.sluice.common.net.HostNames;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Commands that trigger a meta image and show its status. */
+public final class MetaImageCommands {
+    private MetaImageCommands() {}
+
+    public static List<Object> all(ShellSession session) {
+        return List.of(new Checkpoint(session), new Status(session));
+    }
+
+    @Command(
+            name = "meta_checkpoint",
+            description = "Writes a meta image (a snapshot of the meta state) now.",
+            footer = {
+                "An image is also written automatically whenever the journal has grown by",
+                "checkpoint_journal_mb. 'meta_checkpoint_status' shows the progress.",
+                "",
+                "Example: meta_checkpoint host2:34601"
+            })
+    private static final class Checkpoint extends SessionCommand {
+        @Parameters(
+                arity = "0..1",
+                defaultValue = "",
+                paramLabel = "<host:port>",
+                description = "The meta server that writes the image (default: a suitable follower).")
+        private String member;
+
+        Checkpoint(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            LeaderCommand.execute(
+                    session,
+                    "meta.checkpoint",
+                    member.isEmpty()
+                            ? List.of()
+                            : List.of(HostNames.server(member).toString()));
+            session.printMessage(json, "a meta image is being written; 'meta_checkpoint_status' shows its progress");
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "meta_checkpoint_status",
+            description = "Shows the latest meta image, any image in progress, and what a restart would replay.")
+    private static final class Status extends SessionCommand {
+        Status(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            JsonNode answer = LeaderCommand.execute(session, "meta.checkpoint-status", List.of());
+            if (session.json(json)) {
+                session.out().println(JsonText.indented(answer));
+                session.out().flush();
+                return ExitCodes.DONE;
+            }
+            session.print(json, summary(answer), members(answer));
+            return ExitCodes.DONE;
+        }
+
+        private static TextTable summary(JsonNode answer) {
+            JsonNode image = answer.path("image");
+            JsonNode task = answer.path("under_way");
+            return TextTable.facts("checkpoint")
+                    .add("last_image", image.isMissingNode() ? "none yet" : describe(image))
+                    .add(
+                            "under_way",
+                            task.isMissingNode()
+                                    ? "none"
+                                    : "by " + task.path("member").asText() + " since "
+                                            + task.path("since").asText())
+                    .add(
+                            "journal_since",
+                            DisplayFormats.bytes(answer.path("journal_bytes").asLong()))
+                    .add(
+                            "restart_reads_for",
+                            "about " + answer.path("restart_ms").asLong() + " ms");
+        }
+
+        private static String describe(JsonNode image) {
+            return "index " + image.path("index").asLong() + ", "
+                    + DisplayFormats.bytes(image.path("bytes").asLong()) + ", by "
+                    + image.path("member").asText() + " at " + image.path("at").asText();
+        }
+
+        private static TextTable members(JsonNode answer) {
+            TextTable table = TextTable.columns("members", "meta_server", "applied_index", "free_heap", "last_failure");
+            answer.path("members").properties().forEach(member -> {
+                JsonNode standing = member.getValue();
+                String fault = standing.path("fault").asText();
+                JsonNode failure = answer.path("failures").path(member.getKey());
+                table.add(
+                        member.getKey(),
+                        standing.path("applied_index").asLong(),
+                        DisplayFormats.bytes(standing.path("free_heap_bytes").asLong()),
+                        fault.isEmpty() ? failure.path("why").asText("-") : fault);
+            });
+            return table;
+        }
+    }
+}

@@ -1,0 +1,246 @@
+package dev.sluice.shell.commands.cluster;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.client.ClientException;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.net.HostNames;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.session.JsonOption;
+import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
+import dev.sluice.shell.session.Watch;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.StreamSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands that show the meta group's membership and change it online. */
+public final class MetaMemberCommands {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String ADD = "meta.add-member";
+    private static final String REMOVE = "meta.remove-member";
+    private static final String ADDRESS = "<host:port>";
+
+    private MetaMemberCommands() {}
+
+    public static List<Object> all(ShellSession session) {
+        return List.of(new Show(session), new Add(session), new Remove(session), new Replace(session));
+    }
+
+    @Command(
+            name = "meta_members",
+            description = "Lists the members of the meta group.",
+            footer = {
+                "index: the member's position in the journal.",
+                "silent_ms: time since the leader last heard from the member."
+            })
+    private static final class Show extends SessionCommand {
+        Show(ShellSession session) {
+            super(session);
+        }
+
+        @Override
+        public Integer call() {
+            TextTable table = TextTable.columns("meta_members", "address", "id", "role", "index", "silent_ms");
+            JsonNode group = group(session);
+            for (JsonNode member : group.path("members")) {
+                table.add(
+                        member.path("address").asText(),
+                        member.path("id").asText(),
+                        member.path("role").asText(),
+                        member.path("index").asLong(),
+                        member.path("silent_ms").asLong());
+            }
+            session.print(json, table);
+            if (group.path("changing").asBoolean()) {
+                session.err()
+                        .println(
+                                "A membership change is in progress. Do not stop a meta server until it has finished.");
+            }
+            return ExitCodes.DONE;
+        }
+    }
+
+    /** Options and retry loop shared by the membership changes. */
+    private static final class Wanted {
+        @Mixin
+        private JsonOption json;
+
+        @Option(
+                names = {"-t", "--timeout_s"},
+                defaultValue = "300",
+                paramLabel = "<seconds>",
+                description = "Stop waiting after this time (default: ${DEFAULT-VALUE}).")
+        private int timeoutS;
+
+        /** Resends the command to the current leader until the change completes, and returns the leader's final message. */
+        private String repeatUntilDone(ShellSession session, String command, HostPort server) {
+            long startNs = System.nanoTime();
+            AtomicReference<String> printed = new AtomicReference<>("");
+            JsonNode last = Watch.until(
+                    session,
+                    json,
+                    () -> sendToLeader(session, command, server),
+                    answer -> !hasState("under_way", answer)
+                            || System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(timeoutS),
+                    (answer, display) -> {
+                        String step = answer.path("text").asText();
+                        if (hasState("under_way", answer) && !step.equals(printed.getAndSet(step))) {
+                            display.println(step);
+                        }
+                    });
+            String text = last.path("text").asText();
+            if (hasState("done", last)) {
+                return text;
+            }
+            if (hasState("under_way", last)) {
+                throw new ShellFailure("not finished yet: " + text + ". Run the same command again to continue");
+            }
+            throw new ShellFailure(text.isEmpty() ? last.path("error").asText() : text);
+        }
+
+        private static boolean hasState(String state, JsonNode answer) {
+            return answer.path("state").asText().equals(state);
+        }
+
+        private void printResult(ShellSession session, String text) {
+            session.printMessage(json, text, Map.of("result", text));
+        }
+    }
+
+    @Command(
+            name = "meta_member_add",
+            description = {
+                "Adds a meta server to the meta group and waits until it has caught up.",
+                "Start the server before or during this command, with an empty data_dir and a",
+                "server_list that contains the current members and the new server."
+            },
+            footer = "Example: meta_member_add 10.0.0.4:34601")
+    private static final class Add implements Callable<Integer> {
+        private final ShellSession session;
+
+        @Mixin
+        private Wanted wanted;
+
+        @Parameters(paramLabel = ADDRESS, description = "The new member.")
+        private String server;
+
+        Add(ShellSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            wanted.printResult(session, wanted.repeatUntilDone(session, ADD, HostNames.server(server)));
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "meta_member_remove",
+            description = {
+                "Removes a meta server from the meta group. A running server then shuts down.",
+                "Refused if too few of the remaining members are reachable to form a quorum."
+            },
+            footer = "Example: meta_member_remove 10.0.0.1:34601")
+    private static final class Remove implements Callable<Integer> {
+        private final ShellSession session;
+
+        @Mixin
+        private Wanted wanted;
+
+        @Parameters(paramLabel = ADDRESS, description = "The member to remove.")
+        private String server;
+
+        Remove(ShellSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            wanted.printResult(session, wanted.repeatUntilDone(session, REMOVE, HostNames.server(server)));
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "meta_member_replace",
+            description =
+                    "Replaces a meta server: adds the new member as meta_member_add does, then removes the old member.",
+            footer = "Example: meta_member_replace 10.0.0.1:34601 10.0.0.4:34601")
+    private static final class Replace implements Callable<Integer> {
+        private final ShellSession session;
+
+        @Mixin
+        private Wanted wanted;
+
+        @Parameters(index = "0", paramLabel = "<old host:port>", description = "The member to remove.")
+        private String old;
+
+        @Parameters(index = "1", paramLabel = "<new host:port>", description = "The new member.")
+        private String next;
+
+        Replace(ShellSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            HostPort leaving = HostNames.server(old);
+            HostPort coming = HostNames.server(next);
+            List<String> group = StreamSupport.stream(
+                            group(session).path("members").spliterator(), false)
+                    .map(member -> member.path("address").asText())
+                    .toList();
+            if (leaving.equals(coming) || !group.contains(leaving.toString())) {
+                throw new ShellFailure(
+                        leaving + " is not in the meta group " + group + ", so it cannot be replaced by " + coming);
+            }
+            String added = wanted.repeatUntilDone(session, ADD, coming);
+            if (!session.json(wanted.json)) {
+                session.out().println(added);
+            }
+            wanted.printResult(session, wanted.repeatUntilDone(session, REMOVE, leaving));
+            return ExitCodes.DONE;
+        }
+    }
+
+    private static JsonNode group(ShellSession session) {
+        return parse(session.admin().remoteCommand(leader(session), "meta.members", List.of()));
+    }
+
+    /** Sends the command once. Any client error but a denial counts as "in progress", because an election may be under way. */
+    private static JsonNode sendToLeader(ShellSession session, String command, HostPort server) {
+        try {
+            return parse(session.admin().remoteCommand(leader(session), command, List.of(server.toString())));
+        } catch (ClientException e) {
+            if (e.error() == ErrorCode.ERR_ACL_DENY) {
+                throw e;
+            }
+            return JSON.createObjectNode().put("state", "under_way").put("text", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static HostPort leader(ShellSession session) {
+        return HostPort.parse(session.admin().clusterInfo().getOrDefault("primary_meta_server", ""));
+    }
+
+    private static JsonNode parse(String answer) {
+        try {
+            return JSON.readTree(answer);
+        } catch (JsonProcessingException e) {
+            throw new ShellFailure("the meta leader replied '" + answer + "': it runs an earlier release");
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package dev.sluice.shell.display;
+
+import dev.sluice.client.LoadStatus;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.RateMeter;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.PartitionBulkLoadState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+
+/** Renders a load's status as text: a headline for the app, then the partitions, unfinished ones first. */
+public final class LoadView {
+    private static final int PARTITIONS_SHOWN_MAX = 16;
+
+    private final LoadStatus status;
+    private final Optional<LoadStatus.Transfer> transfer;
+    /** The reason each waiting partition is blocked, by partition index. */
+    private final Map<Integer, String> waiting;
+
+    private final RateMeter percentMeter;
+
+    /** @param percentMeter tracks the rate of {@link #percent}; used if the server reports no transfer rate */
+    public LoadView(LoadStatus status, RateMeter percentMeter) {
+        this.status = status;
+        this.transfer = status.details().flatMap(LoadStatus.Details::transfer);
+        this.waiting = status.details().map(LoadStatus.Details::waiting).orElse(Map.of());
+        this.percentMeter = percentMeter;
+    }
+
+    /** Shows all lines on a terminal. Otherwise prints the headline at each status change and every 10% of progress. */
+    public void showOn(ProgressDisplay display) {
+        display.showStep(step(), display.isTerminal() ? lines(PARTITIONS_SHOWN_MAX) : summary());
+    }
+
+    /** Changes whenever the summary is worth printing again. */
+    public String step() {
+        return status.status() + " " + (hasFailed() ? "ended" : percent() / 10)
+                + (status.isHeld() ? " held" : holdNote());
+    }
+
+    /** The headline, and the reason if the load has failed or its publish is waiting. */
+    public List<String> summary() {
+        String reason = hasFailed() ? status.hint() : holdNote();
+        return reason.isEmpty() ? List.of(headline()) : List.of(headline(), "  " + reason);
+    }
+
+    /** A failed load ends only after its cleanup, and reports the reason then. */
+    private boolean hasFailed() {
+        return status.isEnded() && status.status() != BulkLoadStatus.BLS_SUCCEED;
+    }
+
+    private String holdNote() {
+        return status.status() == BulkLoadStatus.BLS_DOWNLOADED
+                ? status.details().map(LoadStatus.Details::note).orElse("")
+                : "";
+    }
+
+    /** Returns a line such as {@code orders BLS_DOWNLOADING [####----] 50% 12.3 MiB/s ETA 0:12}. */
+    String headline() {
+        StringBuilder line = new StringBuilder(status.app() + " " + status.status());
+        if (status.loading()) {
+            line.append(' ').append(DisplayFormats.progress(percent()));
+            if (status.status() == BulkLoadStatus.BLS_DOWNLOADING) {
+                line.append(speed());
+            }
+        } else if (!status.error().isOk()) {
+            line.append(' ').append(status.error());
+        }
+        return line.toString();
+    }
+
+    /** Returns the headline, the server's note, and up to {@code partitionsMax} partition lines. */
+    List<String> lines(int partitionsMax) {
+        List<String> lines = new ArrayList<>();
+        lines.add(headline());
+        String note = status.details().map(LoadView::note).orElse(status.hint());
+        if (!note.isEmpty()) {
+            lines.add("  " + note);
+        }
+        List<Integer> order = new ArrayList<>();
+        for (int i = 0; i < status.partitions().size(); i++) {
+            order.add(i);
+        }
+        order.sort((one, other) -> Boolean.compare(isDone(one), isDone(other)));
+        order.stream().limit(partitionsMax).forEach(index -> lines.add(partitionLine(index)));
+        if (order.size() > partitionsMax) {
+            lines.add("  and " + (order.size() - partitionsMax) + " more partitions");
+        }
+        return lines;
+    }
+
+    /** Returns the progress of the load's current phase. */
+    public int percent() {
+        return switch (status.status()) {
+            case BLS_INGESTING -> status.ingestPercent();
+            case BLS_SUCCEED -> 100;
+            default -> transfer.map(LoadStatus.Transfer::percent).orElseGet(status::downloadPercent);
+        };
+    }
+
+    /** Returns details that the partition lines do not cover. */
+    private static String note(LoadStatus.Details details) {
+        return details.moreWaiting() > 0 ? details.moreWaiting() + " more partitions are waiting" : details.note();
+    }
+
+    private String speed() {
+        if (transfer.isPresent()) {
+            return " "
+                    + DisplayFormats.speed(
+                            transfer.get().bytesPerSecond(), transfer.get().secondsLeft());
+        }
+        OptionalDouble rate = percentMeter.perSecond();
+        OptionalLong left = percentMeter.secondsUntil(100);
+        return rate.isPresent() && left.isPresent()
+                ? String.format(
+                        Locale.ROOT, " %.1f%%/s ETA %s", rate.getAsDouble(), DisplayFormats.duration(left.getAsLong()))
+                : "";
+    }
+
+    private boolean isDone(int index) {
+        return switch (status.partitions().get(index).status()) {
+            case BLS_DOWNLOADED, BLS_SUCCEED -> true;
+            default -> false;
+        };
+    }
+
+    private String partitionLine(int index) {
+        LoadStatus.Partition partition = status.partitions().get(index);
+        String progress = progress(index, partition);
+        String why = waiting.getOrDefault(index, "");
+        String replicas = partition.replicas().entrySet().stream()
+                .map(replica -> replicaText(replica.getKey(), replica.getValue()))
+                .collect(Collectors.joining(", "));
+        return String.format(
+                        Locale.ROOT,
+                        "  %4d %-16s %4s %s",
+                        index,
+                        partition.status(),
+                        progress,
+                        why.isEmpty() ? replicas : why)
+                .stripTrailing();
+    }
+
+    /** Returns the partition's download percentage, or an empty string during ingestion, when it is meaningless. */
+    private String progress(int index, LoadStatus.Partition partition) {
+        if (isDone(index)) {
+            return "100%";
+        }
+        return partition.status() == BulkLoadStatus.BLS_INGESTING
+                ? ""
+                : partition.downloadPercent(status.maxReplicaCount()) + "%";
+    }
+
+    private static String replicaText(HostPort server, PartitionBulkLoadState state) {
+        StringBuilder text = new StringBuilder(server.toString());
+        if (state.isSetIngestStatus()) {
+            text.append(' ').append(state.getIngestStatus());
+        } else if (state.isSetDownloadProgress()) {
+            text.append(' ').append(state.getDownloadProgress()).append('%');
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,5 @@
+/** Renders sizes, durations and progress. */
+@NullMarked
+package dev.sluice.shell.display;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,167 @@
+package dev.sluice.shell.load;
+
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.load.Export;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.StorePlace;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.client.ClientException;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.wire.bulkload.StoreDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** A finished file set. It is loaded in place if it fits the app and the cluster can read it, and else copied or resharded. */
+final class FileSetInput implements LoadInput {
+    private final String place;
+    private final StorePlace opened;
+    private final FileSetSource source;
+    private final BulkLoadInfo info;
+    private final Optional<StoreDirectory> inCluster;
+    private final InputIdentity identity;
+    private final boolean isRewritten;
+
+    private FileSetInput(
+            String place,
+            StorePlace opened,
+            Optional<StoreDirectory> inCluster,
+            Fingerprint fingerprint,
+            boolean isRewritten)
+            throws SourceException {
+        this.place = place;
+        this.opened = opened;
+        this.source = new FileSetSource(opened.store(), FileSetLocation.ofDirectory(opened.path()));
+        this.info = source.readInfo();
+        this.inCluster = inCluster;
+        this.isRewritten = isRewritten;
+        fingerprint.add(place);
+        fingerprint.add(info.toJson());
+        List<String> digests = new ArrayList<>();
+        for (int i = 0; i < info.partitionCount(); i++) {
+            digests.add(source.useManifest(info, i, Manifest::digest));
+        }
+        digests.forEach(fingerprint::add);
+        this.identity = new InputIdentity(fingerprint.text(), Export.contentOf(digests));
+    }
+
+    static boolean isSet(Path directory) {
+        return Files.exists(directory.resolve(FileSetLocation.INFO_NAME));
+    }
+
+    /** Opens a place with the store arguments that the cluster suggests for it, if any. */
+    static StorePlace openPlace(String place, List<String> storeArgs, RetryingCluster cluster)
+            throws IOException, StoppedException {
+        return ClusterPaths.open(
+                place, find(place, cluster).map(StoreDirectory::getArgs).orElse(List.of()), storeArgs);
+    }
+
+    /** @param isRewritten true if an option asks for other files than the set has */
+    static FileSetInput open(
+            String given, List<String> storeArgs, RetryingCluster cluster, Fingerprint fingerprint, boolean isRewritten)
+            throws SourceException, IOException, StoppedException {
+        String place = followLinkToRunSet(given);
+        Optional<StoreDirectory> inCluster = find(place, cluster);
+        StorePlace opened =
+                ClusterPaths.open(place, inCluster.map(StoreDirectory::getArgs).orElse(List.of()), storeArgs);
+        try {
+            return new FileSetInput(place, opened, inCluster, fingerprint, isRewritten);
+        } catch (SourceException | RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+    }
+
+    /** The set of a run is protected from removal by the end of its path, which a symbolic link hides. */
+    private static String followLinkToRunSet(String place) throws IOException {
+        if (ClusterPaths.isUri(place) || RunFileSet.at(place).isPresent()) {
+            return place;
+        }
+        String real = String.valueOf(
+                Path.of(place, FileSetLocation.INFO_NAME).toRealPath().getParent());
+        return RunFileSet.at(real).isPresent() ? real : place;
+    }
+
+    @Override
+    public Optional<RunFileSet> runSet() {
+        return RunFileSet.at(place);
+    }
+
+    private static Optional<StoreDirectory> find(String place, RetryingCluster cluster) throws StoppedException {
+        try {
+            // A path of this machine may be missing on the servers, even if their store spans all paths.
+            return Optional.of(cluster.locate(place, ClusterPaths.isUri(place) ? null : FileSetLocation.INFO_NAME)
+                    .getDirectory());
+        } catch (ClientException e) {
+            if (e.error() != ErrorCode.ERR_INVALID_PARAMETERS && e.error() != ErrorCode.ERR_FILE_OPERATION_FAILED) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** The root of {@code <root>/<cluster>/<app>}. */
+    @Override
+    public Optional<String> fallbackRoot() {
+        return inCluster.map(found -> place.replaceFirst("/[^/]+/[^/]+/?$", "")).filter(root -> !root.isEmpty());
+    }
+
+    @Override
+    public int suggestPartitions(int liveNodes) {
+        return info.partitionCount();
+    }
+
+    @Override
+    public Optional<InputIdentity> identity() {
+        return Optional.of(identity);
+    }
+
+    @Override
+    public Prepared prepare(RunFileSetWriter writer, int appId, int partitions)
+            throws SourceException, IOException, StoppedException {
+        boolean isForAnotherApp = info.appId() != BulkLoadInfo.UNBOUND && info.appId() != appId;
+        if (isForAnotherApp && !isRewritten) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.BAD_INPUT,
+                    place + " is bound to the app with id " + info.appId()
+                            + ": use --app-id=0 to load it into another app");
+        }
+        FileSetSource.Contents contents = source.requireWhole();
+        if (appId == 0) {
+            // The replicas would find a corrupt file only after the app has been created.
+            writer.verify(source, info);
+        }
+        if (isRewritten || info.partitionCount() != partitions || info.valueVersion() != BulkLoadInfo.VALUE_VERSION) {
+            return writer.reshard(source, identity, SetValidity.UNLIMITED, partitions);
+        }
+        Optional<StoreDirectory> usable = inCluster.filter(found ->
+                source.location().app().equals(writer.app()) && found.getPath().lastIndexOf('/') > 0);
+        // The runs of another cluster would not know that a load of this cluster needs the set.
+        boolean isOfAnotherCluster = runSet().filter(
+                        set -> set.isOfAnotherCluster(writer.target().getClusterId()))
+                .isPresent();
+        if (usable.isPresent() && !isOfAnotherCluster) {
+            return new Prepared(
+                    identity,
+                    SetValidity.UNLIMITED,
+                    usable.get().getProvider(),
+                    FileSetLocation.ofDirectory(usable.get().getPath()),
+                    partitions,
+                    contents.rows(),
+                    contents.bytes());
+        }
+        writer.copy(source, info);
+        return writer.prepared(identity, SetValidity.UNLIMITED, partitions, contents.rows(), contents.bytes());
+    }
+
+    @Override
+    public void close() {
+        opened.close();
+    }
+}

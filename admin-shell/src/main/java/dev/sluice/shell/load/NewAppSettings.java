@@ -1,0 +1,168 @@
+package dev.sluice.shell.load;
+
+import dev.sluice.bulkload.load.KeepWrites;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.client.ClientException;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.SystemClock;
+import dev.sluice.common.view.CountFormat;
+import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The settings of an app that {@code sluice load} has to create. */
+final class NewAppSettings {
+    private static final String ALLOW_BEHIND_ENV = "rocksdb.allow_ingest_behind";
+    private static final int DEFAULT_REPLICAS = 3;
+
+    @Option(
+            names = {"-p", "--partitions"},
+            description =
+                    "Partitions of a new app, a power of two (default: those of a finished set, or else one for each"
+                            + " GiB of input or each replica server, at least 4).")
+    private @Nullable Integer partitions;
+
+    @Option(names = "--replicas", description = "Replicas of a new app (default: 3, or as many as the cluster allows).")
+    private @Nullable Integer replicas;
+
+    @Option(names = "--env", paramLabel = "<name>=<value>", description = "An env of a new app. May be repeated.")
+    private Map<String, String> envs = new TreeMap<>();
+
+    /** Refuses unknown and invalid envs, which the creation of an app would store, and warns of settings that will not apply. */
+    void check(RetryingCluster cluster, RunConsole terminal) throws StoppedException {
+        QueryLoadTargetResponse target;
+        try {
+            target = cluster.targetWith(envs);
+        } catch (ClientException e) {
+            if (e.error() != ErrorCode.ERR_INVALID_PARAMETERS) {
+                throw e;
+            }
+            throw new LoadFailure(LoadFailure.Kind.USAGE, "--env: " + e.hint(), e);
+        }
+        for (String name : target.getDifferingEnvs()) {
+            terminal.warn("--env " + name + " is ignored, because the app exists: use the shell's set_app_envs");
+        }
+        if (target.getAppId() != 0 && replicas != null && replicas != target.getReplicaCount()) {
+            terminal.warn("--replicas=" + replicas + " is ignored, because the app exists and has "
+                    + target.getReplicaCount());
+        }
+    }
+
+    /** The partition count of the app, or the one that it will be created with. */
+    int partitions(QueryLoadTargetResponse target, LoadInput input, RunConsole terminal) {
+        Integer chosen = partitions;
+        if (target.getAppId() != 0) {
+            if (chosen != null && chosen != target.getPartitionCount()) {
+                terminal.warn("--partitions=" + chosen + " is ignored, because the app exists and has "
+                        + target.getPartitionCount());
+            }
+            return target.getPartitionCount();
+        }
+        if (chosen != null && (chosen < 1 || Integer.bitCount(chosen) != 1)) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.USAGE, "--partitions=" + chosen + ": expected a power of two, such as 4, 8 or 16");
+        }
+        return chosen != null ? chosen : input.suggestPartitions(target.getLiveNodes());
+    }
+
+    /** Fails before the build if the app is missing and no server can hold it. */
+    static void requireReplicaServer(QueryLoadTargetResponse target, String app) {
+        if (target.getAppId() == 0 && target.getLiveNodes() == 0) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.NOT_STARTED,
+                    "cannot create app '" + app
+                            + "', because no replica server is alive: start the replica servers, or check"
+                            + " that their configuration names this cluster's meta servers");
+        }
+    }
+
+    /** Describes the creation for a dry run, or fails if the replica count is not possible. */
+    String forecast(QueryLoadTargetResponse target, String app, int partitionCount, RunConsole terminal) {
+        if (replicas != null) {
+            if (isAboveMaximum(target)) {
+                throw new LoadFailure(
+                        LoadFailure.Kind.FAILED,
+                        "--replicas=" + replicas + ", but the cluster allows at most " + target.getReplicaCountMax());
+            }
+            requireLiveServers(target, app);
+        }
+        warnOfFewerReplicas(target, app, terminal);
+        return "would create app '" + app + "' with " + CountFormat.of(partitionCount, "partition") + " and "
+                + CountFormat.of(replicaCount(target), "replica");
+    }
+
+    /** Creates the app, unless another client has just done so. */
+    void create(RetryingCluster cluster, LoadSettings load, int partitionCount, RunConsole terminal)
+            throws StoppedException {
+        Map<String, String> all = new TreeMap<>(envs);
+        if (load.mode() == LoadMode.BEHIND) {
+            all.put(ALLOW_BEHIND_ENV, "true");
+        }
+        load.conditions()
+                .asOf()
+                .ifPresent(time -> all.putIfAbsent(KeepWrites.ENV, Long.toString(historySeconds(time))));
+        QueryLoadTargetResponse before = cluster.target();
+        int count = replicaCount(before);
+        try {
+            cluster.call(() -> cluster.admin().createApp(load.app(), partitionCount, count, all, false));
+            terminal.say("created app '" + load.app() + "' with " + CountFormat.of(partitionCount, "partition")
+                    + " and " + CountFormat.of(count, "replica"));
+            warnOfFewerReplicas(before, load.app(), terminal);
+        } catch (ClientException e) {
+            // A new meta leader corrects its replica count once it has stopped waiting for nodes.
+            QueryLoadTargetResponse now = cluster.target();
+            if (now.getAppId() == 0 && replicaCount(now) == count && now.getLiveNodes() == before.getLiveNodes()) {
+                if (e.error() != ErrorCode.ERR_ACL_DENY && !isAboveMaximum(now)) {
+                    requireLiveServers(now, load.app());
+                }
+                throw e;
+            }
+        }
+    }
+
+    private boolean isAboveMaximum(QueryLoadTargetResponse target) {
+        return target.isSetReplicaCountMax() && replicaCount(target) > target.getReplicaCountMax();
+    }
+
+    private void requireLiveServers(QueryLoadTargetResponse target, String app) {
+        if (replicaCount(target) > target.getLiveNodes()) {
+            throw new LoadFailure(
+                    LoadFailure.Kind.NOT_STARTED,
+                    "cannot create app '" + app + "' with " + CountFormat.of(replicaCount(target), "replica")
+                            + ", because the cluster has only "
+                            + CountFormat.of(target.getLiveNodes(), "live replica server")
+                            + ": start more servers and try again, or ask for fewer --replicas");
+        }
+    }
+
+    private void warnOfFewerReplicas(QueryLoadTargetResponse target, String app, RunConsole terminal) {
+        int usual = Math.min(DEFAULT_REPLICAS, Math.min(target.getKnownNodes(), target.getReplicaCountMax()));
+        if (replicas == null && replicaCount(target) < usual) {
+            terminal.warn(
+                    "app '" + app + "' gets " + CountFormat.of(replicaCount(target), "replica") + " instead of " + usual
+                            + ", because only " + target.getLiveNodes() + " of " + target.getKnownNodes()
+                            + " replica servers are alive: run the shell's set_replica_count once they are back");
+        }
+    }
+
+    /** Reaches back to this export, and leaves a day for later ones that are older. */
+    private static long historySeconds(Instant asOf) {
+        long ageDays = Duration.between(asOf, Instant.ofEpochMilli(new SystemClock().wallMs()))
+                .toDays();
+        return Math.min(KeepWrites.SECONDS_MAX, Duration.ofDays(ageDays + 2).toSeconds());
+    }
+
+    /** The replica count of a new app in a cluster that has enough servers. */
+    int wantedReplicas() {
+        return replicas != null ? replicas : DEFAULT_REPLICAS;
+    }
+
+    private int replicaCount(QueryLoadTargetResponse target) {
+        return replicas != null ? replicas : target.getReplicaCountOfNewApp();
+    }
+}

@@ -1,0 +1,48 @@
+package dev.sluice.shell.load;
+
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.SystemClock;
+import dev.sluice.shell.cli.ConsoleCheck;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.ProgressDisplay;
+import java.io.PrintWriter;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/** The user's side of a run: one progress display on standard error for all steps, and Ctrl-C. */
+record RunConsole(PrintWriter err, ProgressDisplay display, StopSignal stop, long startMs, Set<String> warnings) {
+    private static final Clock CLOCK = new SystemClock();
+
+    RunConsole(PrintWriter err) {
+        this(
+                err,
+                new ProgressDisplay(err, ConsoleCheck.isTerminal()),
+                new StopSignal(),
+                CLOCK.nowMs(),
+                new LinkedHashSet<>());
+    }
+
+    long elapsedMs() {
+        return CLOCK.nowMs() - startMs;
+    }
+
+    /** Prints a line that stays. */
+    void say(String line) {
+        display.println(line);
+    }
+
+    /** Prints a warning once, and keeps it for the JSON result. */
+    void warn(String warning) {
+        if (warnings.add(warning)) {
+            say("WARNING: " + warning);
+        }
+    }
+
+    void showBytes(String step, long bytes) {
+        long elapsedMs = elapsedMs();
+        if (display.isDue(elapsedMs)) {
+            display.show(step + ": " + DisplayFormats.bytes(bytes), elapsedMs);
+        }
+    }
+}

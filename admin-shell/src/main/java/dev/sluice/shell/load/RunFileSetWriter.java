@@ -1,0 +1,151 @@
+package dev.sluice.shell.load;
+
+import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.build.BuildResult;
+import dev.sluice.bulkload.copy.FileSetResharder;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockWriter;
+import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.transfer.PartitionCopies;
+import dev.sluice.bulkload.transfer.TransferThrottle;
+import dev.sluice.bulkload.verify.StoredFileVerifier;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.bulkload.write.FileSetBuilder;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.time.SystemClock;
+import dev.sluice.common.view.CountFormat;
+import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Writes the set of one run: by building, copying or resharding. */
+record RunFileSetWriter(
+        RunDirectory runs, String run, QueryLoadTargetResponse target, BuildArguments arguments, RunConsole terminal) {
+    /** The part of {@code --memory} that the connection to the cluster takes. */
+    static final long CLIENT_BYTES = 16L << 20;
+
+    String app() {
+        return location().app();
+    }
+
+    private FileSetLocation location() {
+        return runs.set(run);
+    }
+
+    LoadInput.Prepared prepared(InputIdentity identity, SetValidity lifetime, int partitions, long rows, long bytes) {
+        return new LoadInput.Prepared(
+                identity,
+                lifetime,
+                runs.rootInCluster().getProvider(),
+                runs.setInCluster(run),
+                partitions,
+                rows,
+                bytes);
+    }
+
+    private BuildOptions options(int partitions) {
+        return arguments.options(
+                new BulkLoadInfo(arguments.appId(), app(), partitions), runs.temporaryDirectory(run), CLIENT_BYTES);
+    }
+
+    FileSetBuilder builder(int partitions, boolean isChangesOnly) throws IOException {
+        FileSetBuilder builder = arguments.builder(runs.store(), location(), options(partitions));
+        // The run's own location is empty, which makes a full set that the next run can compare with.
+        return isChangesOnly
+                ? builder.changesOnly(
+                        new OldRunCleanup(runs).previousSet(target).orElse(location()))
+                : builder;
+    }
+
+    /** The source may be the run's own set, which is then replaced. */
+    LoadInput.Prepared reshard(FileSetSource source, InputIdentity identity, SetValidity lifetime, int partitions)
+            throws SourceException, IOException, StoppedException {
+        terminal.say("rewriting the set for " + CountFormat.of(partitions, "partition"));
+        BuildResult result;
+        try (PartitionCopies copies = copiesOf(source)) {
+            result = new FileSetResharder(
+                            source,
+                            copies,
+                            runs.store(),
+                            location(),
+                            options(partitions),
+                            source.readInfo().valueVersion())
+                    .reshard(terminal.stop(), BuildArguments.show(terminal.display(), new SystemClock().nowMs()));
+        }
+        return prepared(identity, lifetime, partitions, result.rows(), result.bytes());
+    }
+
+    /** Compares every file with the checksum in its manifest. */
+    void verify(FileSetSource source, BulkLoadInfo info) throws SourceException, StoppedException {
+        StoredFileVerifier verifier =
+                new StoredFileVerifier(TransferThrottle.unlimited(new SystemClock()), terminal.stop());
+        AtomicLong bytes = new AtomicLong();
+        for (int i = 0; i < info.partitionCount(); i++) {
+            for (SstFile file : source.readManifest(info, i).files()) {
+                verifier.verify(
+                        source.partition(i),
+                        file,
+                        read -> terminal.showBytes("verifying the set", bytes.addAndGet(read)));
+            }
+        }
+    }
+
+    /** Copies a set from any store. Names and digests do not change, so a signature stays valid. */
+    void copy(FileSetSource source, BulkLoadInfo info) throws SourceException, IOException, StoppedException {
+        terminal.say("copying the set to " + runs.store().describe(location().directory()));
+        Patience patience = new Patience(runs.store(), terminal.stop());
+        long bytes = 0;
+        for (int i = 0; i < info.partitionCount(); i++) {
+            PartitionSource partition = source.partition(i);
+            Manifest manifest = source.readManifest(info, i);
+            for (SstFile file : manifest.allFiles()) {
+                terminal.stop().throwIfStopped();
+                String path = location().filePath(i, file.name());
+                patience.run(() -> {
+                    try (InputStream in = partition.open(file, 0, file.size())) {
+                        put(path, in, file.size());
+                    }
+                });
+                bytes += file.size();
+                terminal.showBytes("copying the set", bytes);
+            }
+            put(location().manifestPath(i), manifest.toJson(), patience);
+        }
+        put(location().infoPath(), info.toJson(), patience);
+    }
+
+    private void put(String path, byte[] content, Patience patience) throws IOException {
+        patience.run(() -> put(path, new ByteArrayInputStream(content), content.length));
+    }
+
+    private void put(String path, InputStream content, long size) throws IOException {
+        try (BlockWriter out = runs.store().create(path)) {
+            long copied = content.transferTo(out);
+            if (copied != size) {
+                throw new BlockStoreException(
+                        BlockStoreException.Kind.TRANSIENT,
+                        path + ": the copy ended after " + copied + " of " + size + " bytes");
+            }
+            out.commit();
+        }
+    }
+
+    private PartitionCopies copiesOf(FileSetSource source) throws IOException {
+        return new PartitionCopies(
+                source,
+                new LocalFileSystem(),
+                Files.createDirectories(runs.temporaryDirectory(run)),
+                new SystemClock());
+    }
+}

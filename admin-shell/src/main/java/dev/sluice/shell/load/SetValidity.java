@@ -1,0 +1,41 @@
+package dev.sluice.shell.load;
+
+import dev.sluice.bulkload.build.BuildResult;
+import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SstFacts;
+import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.common.data.StoredValue;
+
+/**
+ * How long a set that a run has built stands for its input. Times are Unix time, and 0 means never.
+ *
+ * @param staleAtMs from then on a rerun loads again: half of the shortest relative TTL has passed, or all rows have expired
+ * @param expiresAtMs when the last row expires
+ */
+record SetValidity(long staleAtMs, long expiresAtMs) {
+    static final SetValidity UNLIMITED = new SetValidity(0, 0);
+
+    /** @param shortestTtlSeconds 0 if no row has a relative TTL */
+    static SetValidity of(BuildResult set, long buildStartMs, long shortestTtlSeconds) {
+        long expiresAtMs = lastExpiryMs(set);
+        return new SetValidity(
+                shortestTtlSeconds == 0 ? expiresAtMs : buildStartMs + shortestTtlSeconds * 1000 / 2, expiresAtMs);
+    }
+
+    private static long lastExpiryMs(BuildResult set) {
+        if (set.rows() == 0) {
+            return 0;
+        }
+        long last = 0;
+        for (Manifest manifest : set.manifests()) {
+            for (SstFile file : manifest.files()) {
+                SstFacts facts = file.facts().orElse(null);
+                if (facts == null || facts.rowsThatExpire() < facts.rows()) {
+                    return 0;
+                }
+                last = Math.max(last, facts.lastExpiry());
+            }
+        }
+        return (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + last) * 1000;
+    }
+}

@@ -1,0 +1,157 @@
+package dev.sluice.shell.session;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.Epochs;
+import dev.sluice.client.OperationTracker;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
+import dev.sluice.common.command.JsonText;
+import dev.sluice.common.text.TerminalWriter;
+import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.ShellFailure;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/** State shared by the commands of one shell: the client, the current table and the output streams. */
+public final class ShellSession {
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
+
+    private final SluiceClient client;
+    private final PrintWriter out;
+    private final PrintWriter err;
+    private final boolean jsonAlways;
+    private final boolean live;
+    private final ZoneId zone;
+    private final InterruptSignal interruption = new InterruptSignal();
+    private String tableInUse = "";
+    private long epochInUse;
+    private boolean exited;
+
+    /**
+     * @param jsonAlways every command prints JSON, as if each had {@code -j}
+     * @param live the output is a terminal: lines can be rewritten
+     */
+    public ShellSession(
+            SluiceClient client, PrintWriter out, PrintWriter err, boolean jsonAlways, boolean live, ZoneId zone) {
+        this.client = client;
+        this.out = TerminalWriter.forOutput(out);
+        this.err = TerminalWriter.forErrors(err);
+        this.jsonAlways = jsonAlways;
+        this.live = live;
+        this.zone = zone;
+    }
+
+    public AdminClient admin() {
+        return client.admin();
+    }
+
+    public OperationTracker tracker() {
+        return new OperationTracker(client.admin());
+    }
+
+    public Epochs epochs() {
+        return client.epochs();
+    }
+
+    public PrintWriter out() {
+        return out;
+    }
+
+    public PrintWriter err() {
+        return err;
+    }
+
+    public void warn(String message) {
+        err.println("WARNING: " + message);
+        err.flush();
+    }
+
+    public boolean isLive() {
+        return live;
+    }
+
+    public ZoneId zone() {
+        return zone;
+    }
+
+    /** Formats a Unix timestamp in the shell's time zone. */
+    public String time(long ms) {
+        return TIME.format(Instant.ofEpochMilli(ms).atZone(zone));
+    }
+
+    public InterruptSignal interruption() {
+        return interruption;
+    }
+
+    public boolean json(JsonOption asked) {
+        return jsonAlways || asked.json;
+    }
+
+    /** Selects the current app, and the epoch to read at; 0 reads the latest data. */
+    public void use(String table, long epoch) {
+        tableInUse = table;
+        epochInUse = epoch;
+    }
+
+    public long epochInUse() {
+        return epochInUse;
+    }
+
+    public String tableInUse() {
+        return tableInUse;
+    }
+
+    /** The name of the table in use. Throws {@link ShellFailure} if there is none. */
+    public String requireTableName() {
+        if (tableInUse.isEmpty()) {
+            throw new ShellFailure("no app is selected: run 'use <app_name>' ('ls' lists the apps)");
+        }
+        return tableInUse;
+    }
+
+    /** The table in use. Throws {@link ShellFailure} if there is none. */
+    public Table table() {
+        Table table = client.table(requireTableName());
+        return epochInUse == 0 ? table : table.atEpoch(epochInUse);
+    }
+
+    public void exit() {
+        exited = true;
+    }
+
+    public boolean isExited() {
+        return exited;
+    }
+
+    /** Prints tables, one below the other, or as one JSON object keyed by their names. */
+    public void print(JsonOption asked, TextTable... tables) {
+        if (json(asked)) {
+            Map<String, Object> all = new LinkedHashMap<>();
+            for (TextTable table : tables) {
+                all.put(table.name(), table.toJson());
+            }
+            out.println(JsonText.indented(all));
+        } else {
+            for (TextTable table : tables) {
+                out.println(table);
+            }
+        }
+        out.flush();
+    }
+
+    /** Prints a line, or these fields as JSON. */
+    public void printMessage(JsonOption asked, String line, Map<String, ?> fields) {
+        out.println(json(asked) ? JsonText.indented(fields) : line);
+        out.flush();
+    }
+
+    /** Prints a line, or {@code {"result": line}}. */
+    public void printMessage(JsonOption asked, String line) {
+        printMessage(asked, line, Map.of("result", line));
+    }
+}

@@ -1,0 +1,40 @@
+package dev.sluice.shell.session;
+
+import dev.sluice.shell.display.ProgressDisplay;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The polling loop of every command that waits for an operation of the cluster. */
+public final class Watch {
+    private static final long INTERVAL_MS = 200;
+
+    private Watch() {}
+
+    /**
+     * Queries until the operation has ended or the user presses Ctrl-C, and returns the last status.
+     *
+     * @param query must describe the same operation every time, see {@link dev.sluice.client.OperationTracker}
+     * @param view shows each status; with JSON output its display prints nothing
+     */
+    public static <S> S until(
+            ShellSession session,
+            JsonOption json,
+            Supplier<S> query,
+            Predicate<S> isEnded,
+            BiConsumer<S, ProgressDisplay> view) {
+        session.interruption().reset();
+        PrintWriter out = session.json(json) ? new PrintWriter(Writer.nullWriter()) : session.out();
+        try (ProgressDisplay display = new ProgressDisplay(out, session.isLive())) {
+            while (true) {
+                S status = query.get();
+                view.accept(status, display);
+                if (isEnded.test(status) || session.interruption().await(INTERVAL_MS)) {
+                    return status;
+                }
+            }
+        }
+    }
+}

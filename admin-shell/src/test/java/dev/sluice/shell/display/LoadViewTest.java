@@ -1,0 +1,167 @@
+package dev.sluice.shell.display;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.client.LoadStatus;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.time.RateMeter;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.IngestionStatus;
+import dev.sluice.wire.bulkload.PartitionBulkLoadState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+public class LoadViewTest {
+    private static final HostPort ONE = new HostPort("127.0.0.1", 34801);
+    private static final HostPort TWO = new HostPort("127.0.0.1", 34802);
+
+    private final RateMeter meter = new RateMeter();
+
+    @Test
+    void loadShowsProgressBarRateAndEta() {
+        LoadStatus status = new LoadStatus(
+                "orders",
+                ErrorCode.ERR_OK,
+                true,
+                BulkLoadStatus.BLS_DOWNLOADING,
+                2,
+                List.of(
+                        partition(BulkLoadStatus.BLS_DOWNLOADED, downloaded(100), downloaded(100)),
+                        partition(BulkLoadStatus.BLS_DOWNLOADING, downloaded(50), downloaded(0))),
+                "the same in words",
+                Optional.of(new LoadStatus.Details(
+                        Optional.of(new LoadStatus.Transfer(5_000_000, 8_000_000, 1_500_000, 62)),
+                        Map.of(1, "127.0.0.1:34801 downloading 50%, 127.0.0.1:34802 waiting for a download slot"),
+                        3,
+                        "")));
+
+        assertThat(view(status).lines(10))
+                .containsExactly(
+                        "orders BLS_DOWNLOADING [##################------------] 62% 1.4 MiB/s ETA 1:02",
+                        "  3 more partitions are waiting",
+                        "     1 BLS_DOWNLOADING   25% 127.0.0.1:34801 downloading 50%, "
+                                + "127.0.0.1:34802 waiting for a download slot",
+                        "     0 BLS_DOWNLOADED   100% 127.0.0.1:34801 100%, 127.0.0.1:34802 100%");
+    }
+
+    @Test
+    void aTimeThatIsNotKnownIsNotShown() {
+        LoadStatus status = new LoadStatus(
+                "orders",
+                ErrorCode.ERR_OK,
+                true,
+                BulkLoadStatus.BLS_DOWNLOADING,
+                2,
+                List.of(),
+                "",
+                Optional.of(new LoadStatus.Details(
+                        Optional.of(new LoadStatus.Transfer(5_000_000, 8_000_000, 1_500_000, -1)), Map.of(), 0, "")));
+
+        assertThat(view(status).headline()).endsWith("62% 1.4 MiB/s");
+    }
+
+    @Test
+    void withoutBytesTheRateIsInPercent() {
+        LoadStatus status = status(
+                BulkLoadStatus.BLS_DOWNLOADING,
+                true,
+                partition(BulkLoadStatus.BLS_DOWNLOADING, downloaded(40), downloaded(60)));
+        meter.record(0, 0);
+        LoadView view = view(status);
+        meter.record(10_000, view.percent());
+
+        assertThat(view.headline())
+                .isEqualTo("orders BLS_DOWNLOADING [###############---------------] 50% 5.0%/s ETA 0:10");
+    }
+
+    @Test
+    void anIngestingLoadCountsPartitions() {
+        LoadStatus status = status(
+                BulkLoadStatus.BLS_INGESTING,
+                true,
+                partition(
+                        BulkLoadStatus.BLS_INGESTING,
+                        new PartitionBulkLoadState().setIngestStatus(IngestionStatus.IS_SUCCEED),
+                        new PartitionBulkLoadState().setIngestStatus(IngestionStatus.IS_RUNNING)),
+                partition(BulkLoadStatus.BLS_SUCCEED));
+
+        assertThat(view(status).lines(10))
+                .containsExactly(
+                        "orders BLS_INGESTING [###############---------------] 50%",
+                        "     0 BLS_INGESTING         127.0.0.1:34801 IS_SUCCEED, 127.0.0.1:34802 IS_RUNNING",
+                        "     1 BLS_SUCCEED      100%");
+    }
+
+    @Test
+    void finishedLoadShowsItsResult() {
+        assertThat(view(status(BulkLoadStatus.BLS_SUCCEED, false)).headline()).isEqualTo("orders BLS_SUCCEED");
+        LoadStatus failed = new LoadStatus(
+                "orders",
+                ErrorCode.ERR_CORRUPTION,
+                false,
+                BulkLoadStatus.BLS_FAILED,
+                2,
+                List.of(),
+                "0.sst on 127.0.0.1:34801: expected 4096 bytes, found 1024");
+        assertThat(view(failed).lines(10))
+                .containsExactly(
+                        "orders BLS_FAILED ERR_CORRUPTION",
+                        "  0.sst on 127.0.0.1:34801: expected 4096 bytes, found 1024");
+    }
+
+    @Test
+    void manyPartitionsAreCutToTheScreen() {
+        LoadStatus.Partition[] partitions = new LoadStatus.Partition[40];
+        for (int i = 0; i < partitions.length; i++) {
+            partitions[i] = partition(BulkLoadStatus.BLS_DOWNLOADING, downloaded(1));
+        }
+
+        List<String> lines =
+                view(status(BulkLoadStatus.BLS_DOWNLOADING, true, partitions)).lines(16);
+
+        assertThat(lines).hasSize(18).last().isEqualTo("  and 24 more partitions");
+    }
+
+    @Test
+    void hintIsShownVerbatimWhenServerSendsNoDetails() {
+        LoadStatus status = new LoadStatus(
+                "orders",
+                ErrorCode.ERR_OK,
+                true,
+                BulkLoadStatus.BLS_DOWNLOADING,
+                2,
+                List.of(),
+                "2.0: n1 waits; and 3 more");
+
+        assertThat(view(status).lines(10)).endsWith("  2.0: n1 waits; and 3 more");
+    }
+
+    private LoadView view(LoadStatus status) {
+        return new LoadView(status, meter);
+    }
+
+    public static LoadStatus status(BulkLoadStatus status, boolean loading, LoadStatus.Partition... partitions) {
+        return new LoadStatus("orders", ErrorCode.ERR_OK, loading, status, 2, List.of(partitions), "");
+    }
+
+    public static LoadStatus.Partition partition(BulkLoadStatus status, @Nullable PartitionBulkLoadState... replicas) {
+        Map<HostPort, PartitionBulkLoadState> states = new TreeMap<>();
+        List<HostPort> servers = new ArrayList<>(List.of(ONE, TWO));
+        for (PartitionBulkLoadState replica : replicas) {
+            if (replica != null) {
+                states.put(servers.remove(0), replica);
+            }
+        }
+        return new LoadStatus.Partition(status, states);
+    }
+
+    public static PartitionBulkLoadState downloaded(int percent) {
+        return new PartitionBulkLoadState().setDownloadProgress(percent);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.sluice.shell.display;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ProgressDisplayTest {
+    private final StringWriter out = new StringWriter();
+
+    @Test
+    void withoutATerminalEachStepIsPrintedOnce() {
+        try (ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), false)) {
+            display.showStep(0, List.of("1%"));
+            display.showStep(0, List.of("2%"));
+            display.showStep(1, List.of("10%", "why"));
+            display.clear();
+        }
+
+        assertThat(out).hasToString("1%\n10%\nwhy\n");
+    }
+
+    @Test
+    void onATerminalLinesReplaceThePreviousOnesAndTheLastStay() {
+        try (ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true)) {
+            display.showStep(0, List.of("1%", "a", "b"));
+            display.showStep(0, List.of("2%"));
+            display.showStep(0, List.of("3%"));
+        }
+
+        assertThat(screen()).isEqualTo("1%\na\nb\r<2A<J2%\r<J3%\n");
+    }
+
+    @Test
+    void clearedProgressLeavesNothing() {
+        try (ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true)) {
+            display.show("1%", 200);
+            display.clear();
+            display.clear();
+        }
+
+        assertThat(screen()).isEqualTo("1%\r<J");
+    }
+
+    @Test
+    void aTerminalIsUpdatedMoreOftenThanALog() {
+        ProgressDisplay log = new ProgressDisplay(new PrintWriter(out), false);
+        log.show("1%", 10_000);
+
+        assertThat(log.isDue(19_999)).isFalse();
+        assertThat(log.isDue(20_000)).isTrue();
+        assertThat(new ProgressDisplay(new PrintWriter(out), true).isDue(200)).isTrue();
+    }
+
+    /** Returns the output without the line-wrap escape sequences, and with {@code <} for the start of each other sequence. */
+    private String screen() {
+        return out.toString().replace("\u001b[", "<").replaceAll("<\\?7[lh]", "");
+    }
+}
