@@ -12,6 +12,9 @@ public interface EngineMaintenance extends EngineReader, EngineCompaction {
      */
     int removeExpired(List<byte[]> keys, int expiryNow);
 
+    /** Reads into the cache what {@link #removeExpired} needs besides these rows, so that mutations do not wait for the disk. Blocks. */
+    default void prefetchRemoval(List<byte[]> keys) {}
+
     /**
      * Makes the applied rows and decree durable atomically, and returns the durable decree. May be slow, so it runs on a maintenance pool,
      * concurrently with {@link EngineWriter#apply}.

@@ -140,7 +140,7 @@ final class HistoryStore {
     /** Those of the keys that have an entry. */
     Set<ByteBuffer> findRecorded(List<byte[]> keys) throws RocksDBException {
         Set<ByteBuffer> recorded = new HashSet<>();
-        if (!state.isRecording()) {
+        if (keys.isEmpty() || !state.isRecording()) {
             return recorded;
         }
         try (RocksIterator entries = database.db().newIterator(database.history(), database.readOptions())) {

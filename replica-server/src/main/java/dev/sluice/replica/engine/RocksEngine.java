@@ -250,6 +250,11 @@ final class RocksEngine implements Engine {
     }
 
     @Override
+    public void prefetchRemoval(List<byte[]> keys) {
+        call("the write history cannot be read", open -> open.history().findRecorded(keys));
+    }
+
+    @Override
     public long flush() {
         return call("the engine cannot be flushed", open -> {
             steps.reached(Step.BEFORE_FLUSH);

@@ -101,6 +101,14 @@ public final class CorruptionReportingEngine implements EngineMaintenance {
     }
 
     @Override
+    public void prefetchRemoval(List<byte[]> keys) {
+        watch(() -> {
+            engine.prefetchRemoval(keys);
+            return true;
+        });
+    }
+
+    @Override
     public long flush() {
         return watchWriting(engine::flush);
     }

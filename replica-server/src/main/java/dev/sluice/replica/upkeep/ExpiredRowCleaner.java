@@ -118,6 +118,7 @@ final class ExpiredRowCleaner {
             Found found;
             try {
                 found = find(engine, from == null ? progress.scanPosition() : from, expiryNow.getAsInt());
+                engine.prefetchRemoval(found.expired());
             } catch (EngineException e) {
                 LOG.warn("{}: cannot scan for expired rows", gpid, e);
                 found = new Found(List.of(), 0, null);

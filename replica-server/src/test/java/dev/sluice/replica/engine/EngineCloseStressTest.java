@@ -92,6 +92,7 @@ class EngineCloseStressTest {
                 Engine::estimatedRows,
                 Engine::expectSortedRows,
                 Engine::historyDigest,
+                engine -> engine.prefetchRemoval(List.of(KEY)),
                 Engine::flush,
                 Engine::findWaste,
                 Engine::findBackgroundDamage,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.load.KeepWrites;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -189,6 +190,21 @@ final class WriteHistoryTest {
 
             partition.rollBack(1);
             assertThat(RollbackCheck.of(partition.engine, 0).refusal()).isNull();
+        }
+    }
+
+    @Test
+    void anExpiredRowKeepsItsHeaderOnlyWhileTheHistoryHasItsKey() {
+        byte[] key = {1};
+        try (Partition partition = new Partition()) {
+            partition.write(new RowChange(key, StoredValue.of(5, 0, new byte[100])));
+            partition.engine.removeExpired(List.of(key), 6);
+            assertThat(partition.engine.get(key)).hasSize(StoredValue.HEADER_BYTES);
+
+            partition.timeMs += 5_000;
+            partition.mark(partition.timeMs, 0);
+            partition.engine.removeExpired(List.of(key), 6);
+            assertThat(partition.engine.get(key)).isNull();
         }
     }
 
