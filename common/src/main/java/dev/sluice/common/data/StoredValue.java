@@ -1,7 +1,5 @@
 package dev.sluice.common.data;
 
-import java.nio.ByteBuffer;
-
 /**
  * The value of a row as it is stored, value version 1: expiry (u32, seconds since 2016, 0 = never), timetag (u64:
  * microseconds since 1970, shifted left by 8, with cluster id and a deleted flag below; 0 for loaded data), user data.
@@ -21,11 +19,6 @@ public final class StoredValue {
     /** Encodes a value. */
     public static byte[] of(int expireTsSeconds, long timetag, byte[] userData) {
         return ValueFormat.V1.of(expireTsSeconds, timetag, userData);
-    }
-
-    /** Writes the header of a bulk-loaded row, whose timetag is 0. */
-    public static void putHeader(byte[] target, int offset, int expireTsSeconds) {
-        ByteBuffer.wrap(target, offset, HEADER_BYTES).putInt(expireTsSeconds).putLong(0);
     }
 
     /** True if the bytes are long enough to be a value. */

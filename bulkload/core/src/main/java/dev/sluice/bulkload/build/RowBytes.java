@@ -66,7 +66,7 @@ public final class RowBytes {
         return (long) LONG.get(block, offset);
     }
 
-    /** Writes what {@link StoredValue#putHeader} writes, without allocating. */
+    /** Writes the {@link StoredValue} header of a bulk-loaded row, whose timetag is 0. */
     static void putValueHeader(byte[] block, int at, int expireTs) {
         putInt(block, at, expireTs);
         putInt(block, at + Integer.BYTES, 0);

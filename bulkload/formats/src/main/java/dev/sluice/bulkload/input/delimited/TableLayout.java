@@ -58,13 +58,6 @@ public record TableLayout(
         return directories.appendedTo(names.isEmpty() ? Collections.nCopies(columnCount, "") : names);
     }
 
-    /** Whether rows take anything from the directories. */
-    boolean usesDirectories() {
-        int last = Math.max(Math.max(places.hashKey(), places.sortKey()), Math.max(places.value(), places.ttl()));
-        return Math.max(last, places.delete()) >= columnCount
-                || (places.value() == ColumnIndexes.WHOLE_ROW && !directories.isEmpty());
-    }
-
     private static final class Search {
         private final String name;
         private final TableSample head;
