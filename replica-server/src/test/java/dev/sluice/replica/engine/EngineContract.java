@@ -9,6 +9,7 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -728,7 +729,7 @@ abstract class EngineContract {
     /** Wherever a tombstone is stored, however many versions its key has, and whatever is written after the snapshot. */
     @Test
     void aSnapshotListsExactlyItsRowsAndDeletedKeys() {
-        for (int seed = 0; seed < 12; seed++) {
+        for (int seed = 0; seed < Effort.seeds(12, 100); seed++) {
             Random random = new Random(seed);
             SortedMap<String, String> expected = new TreeMap<>();
             Map<EngineSnapshot, SortedMap<String, String>> snapshots = new LinkedHashMap<>();

@@ -522,6 +522,7 @@ final class RocksEngineTest extends EngineContract {
     }
 
     @Test
+    @Tag("long")
     void aCompactionEndsSoonWhenTheEngineIsClosed() throws Exception {
         try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
                 Engine engine = slowly.open(directory("engine"))) {
@@ -536,6 +537,7 @@ final class RocksEngineTest extends EngineContract {
 
     /** The new current generation can then be compacted. */
     @Test
+    @Tag("long")
     void aCompactionEndsSoonWhenItsRowsAreNotCurrentAnyMore() throws Exception {
         try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
                 Engine engine = slowly.open(directory("engine"))) {

@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A replica compacts when the envs of its app ask for it. */
@@ -234,6 +235,7 @@ class ReplicaCompactionTest {
     }
 
     @Test
+    @Tag("long")
     void aDailyCompactionRunsOnceEvenIfItsSlotComesLate() {
         long toThreeMs = DAY_MS + 3 * 3_600_000 - node.time.wallMs() % DAY_MS;
         sendDirective(Map.of(
