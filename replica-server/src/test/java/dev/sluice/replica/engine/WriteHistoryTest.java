@@ -209,6 +209,21 @@ final class WriteHistoryTest {
     }
 
     @Test
+    void aDeleteThatAMergeOverwroteDoesNotReturnAfterASetWithoutItsKey() {
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.mark(0, 0);
+            long asOfMs = partition.timeMs + 1;
+            partition.write(remove("a"));
+            partition.load(LoadMode.MERGE, 0, put("a", "merged"));
+            partition.load(LoadMode.REPLACE, asOfMs, put("b", "first"));
+            partition.load(LoadMode.REPLACE, asOfMs, put("a", "second"));
+
+            assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "second"));
+        }
+    }
+
+    @Test
     void thePeriodsDoNotGrowWithLoadsAndRollbacksBeyondTheHistory() {
         try (Partition partition = new Partition()) {
             partition.isUpgraded = true;
