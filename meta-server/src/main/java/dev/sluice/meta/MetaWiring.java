@@ -103,7 +103,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * @param loads drives the loads of all apps
- * @param saves drives the app checkpoints in progress
+ * @param checkpoints drives the app checkpoints in progress
  * @param retention deletes expired app checkpoints
  * @param ages the age of each app's newest checkpoint
  * @param registry tracks the replica servers

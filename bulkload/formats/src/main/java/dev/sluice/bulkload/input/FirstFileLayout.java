@@ -94,7 +94,7 @@ record FirstFileLayout(
 
     private boolean isRow(String line, RecordSyntax form) {
         try (RecordReader reader = new RecordReader(InputBytes.of(line.getBytes(UTF_8)), form)) {
-            return reader.next() && (reader.fieldCount() == columnCount || reader.isSame(PostgresCopyDecoder.END));
+            return reader.next() && (reader.fieldCount() == columnCount || PostgresCopyDecoder.isEnd(reader));
         } catch (IOException | BadRowException e) {
             LOG.debug("the line cannot be parsed as a row", e);
             return false;

@@ -85,7 +85,7 @@ public final class DelimitedRows implements BlockSource {
             }
         }
         do {
-            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && reader.isSame(PostgresCopyDecoder.END))) {
+            if (!hasNext(reader, known) || (format == RowFormat.POSTGRES && PostgresCopyDecoder.isEnd(reader))) {
                 return null;
             }
         } while (isBlankOrHeader(reader, known));

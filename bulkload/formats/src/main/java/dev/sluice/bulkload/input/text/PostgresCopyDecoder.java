@@ -9,9 +9,7 @@ import java.util.HexFormat;
 
 /** Decodes fields in the text format of PostgreSQL's {@code COPY}: {@code \N} for null, backslash escapes and hex bytea. */
 public final class PostgresCopyDecoder {
-    /** The end-of-data marker. */
-    public static final byte[] END = {'\\', '.'};
-
+    private static final byte[] END = {'\\', '.'};
     private static final int SHOWN = 40;
 
     private static final String ESCAPED = "bfnrtv";
@@ -91,5 +89,10 @@ public final class PostgresCopyDecoder {
 
     private static String abbreviated(byte[] field) {
         return field.length <= SHOWN ? new String(field, UTF_8) : new String(field, 0, SHOWN, UTF_8) + "…";
+    }
+
+    /** True if the reader's record is the end-of-data marker. */
+    public static boolean isEnd(RecordReader reader) {
+        return reader.isSame(END);
     }
 }
