@@ -29,6 +29,7 @@ import dev.sluice.shell.commands.cluster.OperationCommands;
 import dev.sluice.shell.commands.cluster.RemoteCommand;
 import dev.sluice.shell.commands.cluster.ReplicaServerCommands;
 import dev.sluice.shell.session.JsonOption;
+import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.ShellSession;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -60,26 +61,26 @@ final class Shell {
         this.session = session;
         this.commands = new CommandLine(new Root());
 
-        add(Topic.CLUSTER, ClusterCommands.all(session));
-        add(Topic.META, MetaImageCommands.all(session));
-        add(Topic.CLUSTER, MaintenanceCommands.all(session));
-        add(Topic.CLUSTER, List.of(new ForgetNodeCommand(session)));
+        add(Topic.CLUSTER, ClusterCommands.all());
+        add(Topic.META, MetaImageCommands.all());
+        add(Topic.CLUSTER, MaintenanceCommands.all());
+        add(Topic.CLUSTER, List.of(new ForgetNodeCommand()));
         add(Topic.META, MetaMemberCommands.all(session));
-        add(Topic.CLUSTER, ReplicaServerCommands.all(session));
-        add(Topic.REPAIR, OperationCommands.all(session));
-        add(Topic.APPS, AppCommands.all(session));
-        add(Topic.APPS, AppSettingCommands.all(session));
-        add(Topic.APPS, EnvCommands.all(session));
-        add(Topic.REPAIR, CompactionCommands.all(session));
-        add(Topic.REPAIR, List.of(new ScrubCommand(session)));
-        add(Topic.ROWS, DataCommands.all(session));
+        add(Topic.CLUSTER, ReplicaServerCommands.all());
+        add(Topic.REPAIR, OperationCommands.all());
+        add(Topic.APPS, AppCommands.all());
+        add(Topic.APPS, AppSettingCommands.all());
+        add(Topic.APPS, EnvCommands.all());
+        add(Topic.REPAIR, CompactionCommands.all());
+        add(Topic.REPAIR, List.of(new ScrubCommand()));
+        add(Topic.ROWS, DataCommands.all());
         add(Topic.ROWS, ScanCommands.all(session));
-        add(Topic.LOADS, LoadCommands.all(session));
-        add(Topic.BACKUP, CheckpointCommands.all(session));
-        add(Topic.EPOCHS, EpochCommands.all(session));
-        add(Topic.BACKUP, StoredCheckpointCommands.all(session));
-        add(Topic.BACKUP, ScheduleCommands.all(session));
-        add(Topic.POLICIES, PolicyCommands.all(session));
+        add(Topic.LOADS, LoadCommands.all());
+        add(Topic.BACKUP, CheckpointCommands.all());
+        add(Topic.EPOCHS, EpochCommands.all());
+        add(Topic.BACKUP, StoredCheckpointCommands.all());
+        add(Topic.BACKUP, ScheduleCommands.all());
+        add(Topic.POLICIES, PolicyCommands.all());
         add(Topic.CLUSTER, RemoteCommand.all(session));
         add(Topic.SHELL, PromptCommands.all(session));
         add(Topic.SHELL, List.of(new CommandLine.HelpCommand()));
@@ -112,6 +113,9 @@ final class Shell {
 
     private void add(Topic topic, List<Object> added) {
         for (Object command : added) {
+            if (command instanceof SessionCommand ofSession) {
+                ofSession.attach(session);
+            }
             CommandLine line = new CommandLine(command);
             commands.addSubcommand(line);
             topics.computeIfAbsent(topic, unused -> new ArrayList<>()).add(line.getCommandSpec());

@@ -6,8 +6,4 @@ import picocli.CommandLine.Parameters;
 public abstract class AppCommand extends SessionCommand {
     @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
     protected String app;
-
-    protected AppCommand(ShellSession session) {
-        super(session);
-    }
 }

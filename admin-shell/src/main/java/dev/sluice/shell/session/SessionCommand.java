@@ -5,12 +5,14 @@ import picocli.CommandLine.Mixin;
 
 /** Base class for commands that use the session's cluster and support JSON output. */
 public abstract class SessionCommand implements Callable<Integer> {
-    protected final ShellSession session;
+    @SuppressWarnings("NullAway.Init") // set by attach
+    protected ShellSession session;
 
     @Mixin
     protected JsonOption json;
 
-    protected SessionCommand(ShellSession session) {
+    /** Called when the shell registers the command, before it can run. */
+    public final void attach(ShellSession session) {
         this.session = session;
     }
 }

@@ -8,7 +8,6 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.PatternMatchType;
@@ -26,15 +25,15 @@ import picocli.CommandLine.Parameters;
 public final class AppCommands {
     private AppCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new Create(session),
-                new Drop(session),
-                new Recall(session),
-                new Rename(session),
-                new ListApps(session),
-                new ShowApp(session),
-                new Use(session));
+                new Create(),
+                new Drop(),
+                new Recall(),
+                new Rename(),
+                new ListApps(),
+                new ShowApp(),
+                new Use());
     }
 
     @Command(
@@ -81,10 +80,6 @@ public final class AppCommands {
                 description = "How long to wait for the replicas (default: 60000).")
         private int waitMs;
 
-        Create(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             AdminClient admin = session.admin();
@@ -119,10 +114,6 @@ public final class AppCommands {
                 description = "Seconds until the dropped app expires (default: the cluster's setting).")
         private long reserveSeconds;
 
-        Drop(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             if (reserveSeconds < 0) {
@@ -150,10 +141,6 @@ public final class AppCommands {
                 description = "Name of the recalled app (default: its previous name).")
         private String newName;
 
-        Recall(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             AppInfo app = session.admin().recallApp(appId, newName);
@@ -172,10 +159,6 @@ public final class AppCommands {
 
         @Parameters(index = "1", paramLabel = "<new_name>", description = "New name of the app.")
         private String newName;
-
-        Rename(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -232,10 +215,6 @@ public final class AppCommands {
                 description = "How the pattern is matched: exact, anywhere, prefix or postfix (default: anywhere).")
         private Match match;
 
-        ListApps(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             List<AppInfo> apps = session.admin().listApps(requestedStatus(), pattern, match.type).stream()
@@ -282,10 +261,6 @@ public final class AppCommands {
                 description = "Also show which servers hold the replicas.")
         private boolean detailed;
 
-        ShowApp(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             AppView view = AppView.of(name, session.admin().queryConfig(name), detailed);
@@ -304,10 +279,6 @@ public final class AppCommands {
                 paramLabel = "<epoch>",
                 description = "Read the snapshot at this epoch (see 'epochs'). Writes are not allowed.")
         private long epoch;
-
-        Use(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

@@ -13,23 +13,19 @@ import picocli.CommandLine.Parameters;
 public final class AppSettingCommands {
     private AppSettingCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new GetReplicaCount(session),
-                new SetReplicaCount(session),
-                new GetAtomicIdempotent(session),
-                new EnableAtomicIdempotent(session),
-                new DisableAtomicIdempotent(session));
+                new GetReplicaCount(),
+                new SetReplicaCount(),
+                new GetAtomicIdempotent(),
+                new EnableAtomicIdempotent(),
+                new DisableAtomicIdempotent());
     }
 
     @Command(name = "get_replica_count", description = "Shows an app's target number of replicas per partition.")
     private static final class GetReplicaCount extends SessionCommand {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
-
-        GetReplicaCount(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -56,10 +52,6 @@ public final class AppSettingCommands {
                 description = "Replicas per partition, at most the number of live nodes.")
         private int count;
 
-        SetReplicaCount(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             int old = session.admin().setMaxReplicaCount(name, count);
@@ -75,10 +67,6 @@ public final class AppSettingCommands {
     private static final class GetAtomicIdempotent extends SessionCommand {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
-
-        GetAtomicIdempotent(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -98,10 +86,6 @@ public final class AppSettingCommands {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
 
-        EnableAtomicIdempotent(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             return setFlag(session, json, name, true);
@@ -114,10 +98,6 @@ public final class AppSettingCommands {
     private static final class DisableAtomicIdempotent extends SessionCommand {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
-
-        DisableAtomicIdempotent(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

@@ -24,8 +24,8 @@ public final class CompactionCommands {
 
     private CompactionCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Start(session), new Query(session));
+    public static List<Object> all() {
+        return List.of(new Start(), new Query());
     }
 
     /** The app option shared by both commands. */
@@ -133,10 +133,6 @@ public final class CompactionCommands {
                 description = "Show progress until every replica is compacted.")
         private boolean wait;
 
-        Start(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             String name = app.require(session);
@@ -161,10 +157,6 @@ public final class CompactionCommands {
                 names = {"-w", "--wait"},
                 description = "Show progress until every replica is compacted.")
         private boolean wait;
-
-        Query(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

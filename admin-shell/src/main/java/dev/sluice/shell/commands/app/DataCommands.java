@@ -9,7 +9,6 @@ import dev.sluice.client.Ttl;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,17 +25,17 @@ public final class DataCommands {
 
     private DataCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new SetRow(session),
-                new GetRow(session),
-                new MultiSet(session),
-                new MultiGet(session),
-                new DeleteRow(session),
-                new MultiDelete(session),
-                new ShowTtl(session),
-                new Exists(session),
-                new Count(session));
+                new SetRow(),
+                new GetRow(),
+                new MultiSet(),
+                new MultiGet(),
+                new DeleteRow(),
+                new MultiDelete(),
+                new ShowTtl(),
+                new Exists(),
+                new Count());
     }
 
     /** The key arguments shared by all single-row commands. */
@@ -72,10 +71,6 @@ public final class DataCommands {
                 description = "Time to live in seconds (default: no expiry).")
         private int ttlSeconds;
 
-        SetRow(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             ClientException.await(session.table().put(row.hash(), row.sort(), EscapedBytes.parse(value), ttlSeconds));
@@ -88,10 +83,6 @@ public final class DataCommands {
     private static final class GetRow extends SessionCommand {
         @Mixin
         private RowKey row;
-
-        GetRow(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -121,10 +112,6 @@ public final class DataCommands {
                 defaultValue = "0",
                 description = "Time to live in seconds (default: no expiry).")
         private int ttlSeconds;
-
-        MultiSet(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -161,10 +148,6 @@ public final class DataCommands {
                 defaultValue = "0",
                 description = "Maximum number of rows (default: the server's limit).")
         private int maxRows;
-
-        MultiGet(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -206,10 +189,6 @@ public final class DataCommands {
         @Mixin
         private RowKey row;
 
-        DeleteRow(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             ClientException.await(session.table().remove(row.hash(), row.sort()));
@@ -230,10 +209,6 @@ public final class DataCommands {
                 description = "Sort keys within the hash key.")
         private List<String> sortKeys;
 
-        MultiDelete(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             ClientException.await(session.table()
@@ -249,10 +224,6 @@ public final class DataCommands {
     private static final class ShowTtl extends SessionCommand {
         @Mixin
         private RowKey row;
-
-        ShowTtl(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -272,10 +243,6 @@ public final class DataCommands {
         @Mixin
         private RowKey row;
 
-        Exists(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             boolean found = ClientException.await(session.table().exists(row.hash(), row.sort()));
@@ -288,10 +255,6 @@ public final class DataCommands {
     private static final class Count extends SessionCommand {
         @Parameters(paramLabel = "<hash_key>", description = "Hash key, which selects the partition.")
         private String hashKey;
-
-        Count(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

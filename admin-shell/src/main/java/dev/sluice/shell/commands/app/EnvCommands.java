@@ -4,7 +4,6 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,16 +17,12 @@ import picocli.CommandLine.Parameters;
 public final class EnvCommands {
     private EnvCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Get(session), new Set(session), new Delete(session), new Clear(session));
+    public static List<Object> all() {
+        return List.of(new Get(), new Set(), new Delete(), new Clear());
     }
 
     @Command(name = "get_app_envs", description = "Shows the envs (per-app settings) of the current app.")
     private static final class Get extends SessionCommand {
-        Get(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             TextTable envs = TextTable.facts("app_envs");
@@ -44,10 +39,6 @@ public final class EnvCommands {
     private static final class Set extends SessionCommand {
         @Parameters(paramLabel = "<key> <value>", arity = "2..*", description = "Pairs of key and value.")
         private List<String> words;
-
-        Set(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -71,10 +62,6 @@ public final class EnvCommands {
     private static final class Delete extends SessionCommand {
         @Parameters(paramLabel = "<key>", arity = "1..*", description = "Names of the envs.")
         private List<String> keys;
-
-        Delete(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -111,10 +98,6 @@ public final class EnvCommands {
                     names = {"-p", "--prefix"},
                     description = "Remove the envs whose names start with this prefix followed by a dot.")
             private String prefix = "";
-        }
-
-        Clear(ShellSession session) {
-            super(session);
         }
 
         @Override

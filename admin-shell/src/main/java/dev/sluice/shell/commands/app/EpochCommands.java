@@ -7,7 +7,6 @@ import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.AppCommand;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,8 +22,8 @@ import picocli.CommandLine.Parameters;
 public final class EpochCommands {
     private EpochCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Mark(session), new Show(session), new Keep(session), new Release(session));
+    public static List<Object> all() {
+        return List.of(new Mark(), new Show(), new Keep(), new Release());
     }
 
     @Command(
@@ -38,10 +37,6 @@ public final class EpochCommands {
         @Parameters(arity = "1..*", paramLabel = "<app_name>", description = "Names of the apps.")
         private List<String> apps;
 
-        Mark(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             long epoch = ClientException.await(session.epochs().mark(apps));
@@ -54,10 +49,6 @@ public final class EpochCommands {
     private static final class Show extends SessionCommand {
         @Parameters(arity = "0..*", paramLabel = "<app_name>", description = "App names (default: all apps).")
         private List<String> apps = List.of();
-
-        Show(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -120,10 +111,6 @@ public final class EpochCommands {
         @Option(names = "--no-wait", description = "Do not wait for the copies; 'epochs' shows their status.")
         private boolean noWait;
 
-        Keep(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             if (minutes < 0) {
@@ -153,10 +140,6 @@ public final class EpochCommands {
     private static final class Release extends AppCommand {
         @Parameters(index = "1", paramLabel = "<epoch>", description = "Number of the epoch.")
         private long epoch;
-
-        Release(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

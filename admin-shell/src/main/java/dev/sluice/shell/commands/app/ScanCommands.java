@@ -27,7 +27,7 @@ public final class ScanCommands {
     private ScanCommands() {}
 
     public static List<Object> all(ShellSession session) {
-        return List.of(new FullScan(session), new CountData(session), new Hash(session));
+        return List.of(new FullScan(session), new CountData(), new Hash());
     }
 
     @Command(name = "full_scan", description = "Prints the rows of the current app, one partition at a time.")
@@ -66,10 +66,6 @@ public final class ScanCommands {
 
     @Command(name = "count_data", description = "Counts the rows of each partition with a full scan.")
     private static final class CountData extends SessionCommand {
-        CountData(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             Table table = session.table();
@@ -111,10 +107,6 @@ public final class ScanCommands {
                 defaultValue = "",
                 description = "Sort key within the hash key.")
         private String sortKey;
-
-        Hash(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

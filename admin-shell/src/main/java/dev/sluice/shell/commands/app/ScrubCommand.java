@@ -12,7 +12,6 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.shell.session.Watch;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigResponse;
@@ -60,10 +59,6 @@ public final class ScrubCommand extends SessionCommand {
     private boolean status;
 
     private record Result(Gpid gpid, HostPort server, String state, String message) {}
-
-    public ScrubCommand(ShellSession session) {
-        super(session);
-    }
 
     @Override
     public Integer call() {

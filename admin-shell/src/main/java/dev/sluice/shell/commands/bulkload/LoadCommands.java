@@ -43,18 +43,18 @@ import picocli.CommandLine.Option;
 public final class LoadCommands {
     private LoadCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new Start(session),
-                new PublishCommand(session),
-                new Query(session),
-                new Pause(session),
-                new Restart(session),
-                new Cancel(session),
-                new Clear(session),
-                new LoadHistoryCommand(session),
-                new Generations(session),
-                new Rollback(session));
+                new Start(),
+                new PublishCommand(),
+                new Query(),
+                new Pause(),
+                new Restart(),
+                new Cancel(),
+                new Clear(),
+                new LoadHistoryCommand(),
+                new Generations(),
+                new Rollback());
     }
 
     private static final class AppOption {
@@ -212,10 +212,6 @@ public final class LoadCommands {
                 description = "Show progress until the load ends, or with --hold until it is staged.")
         private boolean watch;
 
-        Start(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             LoadMode chosen = mode();
@@ -332,10 +328,6 @@ public final class LoadCommands {
                 description = "Show progress until the load ends; exit with 0 if it succeeded.")
         private boolean watch;
 
-        Query(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             String name = app.require();
@@ -361,10 +353,6 @@ public final class LoadCommands {
         @Mixin
         private AppOption app;
 
-        Pause(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             return control(session, json, app.require(), "pause", BulkLoadControlType.BLC_PAUSE);
@@ -375,10 +363,6 @@ public final class LoadCommands {
     private static final class Restart extends SessionCommand {
         @Mixin
         private AppOption app;
-
-        Restart(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -398,10 +382,6 @@ public final class LoadCommands {
                 description = "Accepted for Pegasus compatibility. A published load still cannot be canceled.")
         private boolean forced;
 
-        Cancel(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             return control(
@@ -418,10 +398,6 @@ public final class LoadCommands {
         @Mixin
         private AppOption app;
 
-        Clear(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             String name = app.require();
@@ -435,10 +411,6 @@ public final class LoadCommands {
     private static final class Generations extends SessionCommand {
         @Mixin
         private AppOption app;
-
-        Generations(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -500,10 +472,6 @@ public final class LoadCommands {
                 names = {"-w", "--watch"},
                 description = "Show progress until the rollback ends; exit with 0 if it succeeded.")
         private boolean watch;
-
-        Rollback(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

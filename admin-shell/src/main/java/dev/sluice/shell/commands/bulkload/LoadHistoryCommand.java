@@ -6,7 +6,6 @@ import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,10 +33,6 @@ final class LoadHistoryCommand extends SessionCommand {
             paramLabel = "COUNT",
             description = "List only the newest COUNT loads.")
     private int limit = Integer.MAX_VALUE;
-
-    LoadHistoryCommand(ShellSession session) {
-        super(session);
-    }
 
     @Override
     public Integer call() {

@@ -9,7 +9,6 @@ import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.display.LoadView;
 import dev.sluice.shell.display.ProgressDisplay;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.shell.session.Watch;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.ArrayList;
@@ -47,10 +46,6 @@ final class PublishCommand extends SessionCommand {
             description = "Has no effect: the command always waits.")
     @SuppressWarnings("UnusedVariable")
     private boolean watch;
-
-    PublishCommand(ShellSession session) {
-        super(session);
-    }
 
     @Override
     public Integer call() {

@@ -23,9 +23,9 @@ import picocli.CommandLine.Option;
 public final class CheckpointCommands {
     private CheckpointCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new Start(session), new Query(session), new Pause(session), new Resume(session), new Cancel(session));
+                new Start(), new Query(), new Pause(), new Resume(), new Cancel());
     }
 
     /** Shows the progress of an app checkpoint until it ends or the user interrupts. Throws if the checkpoint failed. */
@@ -108,10 +108,6 @@ public final class CheckpointCommands {
                 description = "Write a full checkpoint instead of an incremental checkpoint.")
         private boolean full;
 
-        Start(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             OperationId started = session.tracker().startCheckpoint(app, ServerPath.of(directory), full);
@@ -139,10 +135,6 @@ public final class CheckpointCommands {
                 names = {"-w", "--watch"},
                 description = "Show progress until the checkpoint ends; exit with 0 if it is complete.")
         private boolean watch;
-
-        Query(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -222,10 +214,6 @@ public final class CheckpointCommands {
                 "Completed partitions are kept. Partitions in progress restart on resume."
             })
     private static final class Pause extends AppCommand {
-        Pause(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.admin().checkpoints().pause(app);
@@ -237,10 +225,6 @@ public final class CheckpointCommands {
 
     @Command(name = "resume_checkpoint", description = "Resumes a paused app checkpoint.")
     private static final class Resume extends AppCommand {
-        Resume(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.admin().checkpoints().resume(app);
@@ -253,10 +237,6 @@ public final class CheckpointCommands {
             name = "cancel_checkpoint",
             description = "Cancels a running app checkpoint and deletes its partial files.")
     private static final class Cancel extends AppCommand {
-        Cancel(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.admin().checkpoints().cancel(app);

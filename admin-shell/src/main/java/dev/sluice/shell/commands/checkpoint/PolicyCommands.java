@@ -3,7 +3,6 @@ package dev.sluice.shell.commands.checkpoint;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.admin.AddBackupPolicyRequest;
 import dev.sluice.wire.admin.BackupEntry;
 import dev.sluice.wire.admin.BackupPolicies;
@@ -18,14 +17,14 @@ import picocli.CommandLine.Option;
 public final class PolicyCommands {
     private PolicyCommands() {}
 
-    public static List<Object> all(ShellSession session) {
+    public static List<Object> all() {
         return List.of(
-                new Add(session),
-                new Modify(session),
-                new Switch.Off(session),
-                new Switch.On(session),
-                new Query(session),
-                new Ls(session));
+                new Add(),
+                new Modify(),
+                new Switch.Off(),
+                new Switch.On(),
+                new Query(),
+                new Ls());
     }
 
     /** Base class for commands that operate on one policy. */
@@ -35,10 +34,6 @@ public final class PolicyCommands {
                 required = true,
                 description = "Policy name.")
         String policy;
-
-        PolicyCommand(ShellSession session) {
-            super(session);
-        }
 
         int modify(ModifyBackupPolicyRequest change) {
             session.admin().checkpoints().modifyPolicy(change.setPolicyName(policy));
@@ -84,10 +79,6 @@ public final class PolicyCommands {
                 description = "Number of checkpoints to retain per app.")
         private int historyCount;
 
-        Add(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.admin()
@@ -130,10 +121,6 @@ public final class PolicyCommands {
                 description = "Start time, in the policy's time zone.")
         private String startTime;
 
-        Modify(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             ModifyBackupPolicyRequest change =
@@ -160,10 +147,6 @@ public final class PolicyCommands {
                     description = "Accepted for Pegasus compatibility. A running checkpoint always continues.")
             private boolean force;
 
-            Off(ShellSession session) {
-                super(session);
-            }
-
             @Override
             public Integer call() {
                 return modify(new ModifyBackupPolicyRequest().setDisable(true).setForceDisable(force));
@@ -172,10 +155,6 @@ public final class PolicyCommands {
 
         @Command(name = "enable_backup_policy", description = "Enables a disabled backup policy.")
         private static final class On extends PolicyCommand {
-            On(ShellSession session) {
-                super(session);
-            }
-
             @Override
             public Integer call() {
                 return modify(new ModifyBackupPolicyRequest().setDisable(false));
@@ -221,10 +200,6 @@ public final class PolicyCommands {
                 description = "Number of checkpoints to show per policy (default: ${DEFAULT-VALUE}).")
         private int count;
 
-        Query(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             BackupPolicies answer = session.admin().checkpoints().policies(names, count);
@@ -246,10 +221,6 @@ public final class PolicyCommands {
 
     @Command(name = "ls_backup_policy", description = "Lists all backup policies.")
     private static final class Ls extends SessionCommand {
-        Ls(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.print(json, policies(session.admin().checkpoints().policies(List.of(), 0)));

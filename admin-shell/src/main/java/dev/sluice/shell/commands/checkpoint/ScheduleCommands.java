@@ -23,8 +23,8 @@ import picocli.CommandLine.Parameters;
 public final class ScheduleCommands {
     private ScheduleCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Set(session), new Query(session), new Remove(session));
+    public static List<Object> all() {
+        return List.of(new Set(), new Query(), new Remove());
     }
 
     @Command(
@@ -98,10 +98,6 @@ public final class ScheduleCommands {
         @Option(names = "--on", description = "Resume the schedule after --off.")
         private boolean on;
 
-        Set(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             ScheduleChange change = ScheduleChange.NONE;
@@ -174,10 +170,6 @@ public final class ScheduleCommands {
                 description = "App name (default: all apps).")
         private String app;
 
-        Query(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             print(session, json, session.admin().checkpoints().schedules(app));
@@ -189,10 +181,6 @@ public final class ScheduleCommands {
             name = "remove_checkpoint_schedule",
             description = "Removes an app's checkpoint schedule. Existing checkpoints are kept.")
     private static final class Remove extends AppCommand {
-        Remove(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             session.admin().checkpoints().removeSchedule(app);

@@ -22,7 +22,6 @@ import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.TaskProgress;
 import dev.sluice.shell.session.AppCommand;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -45,8 +44,8 @@ public final class StoredCheckpointCommands {
 
     private StoredCheckpointCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Checkpoints(session), new Restore(session), new Delete(session));
+    public static List<Object> all() {
+        return List.of(new Checkpoints(), new Restore(), new Delete());
     }
 
     @Command(
@@ -71,10 +70,6 @@ public final class StoredCheckpointCommands {
                 description =
                         "The directory given to 'checkpoint_app --to', or a copy (default: the app's checkpoint location).")
         private String directory;
-
-        Checkpoints(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -128,10 +123,6 @@ public final class StoredCheckpointCommands {
                 paramLabel = "<epoch>",
                 description = "Epoch of the checkpoint; see 'checkpoints'.")
         private long epoch;
-
-        Delete(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -213,10 +204,6 @@ public final class StoredCheckpointCommands {
                 names = {"-w", "--watch"},
                 description = "Show progress until the restore ends; exit with 0 if it succeeded.")
         private boolean watch;
-
-        Restore(ShellSession session) {
-            super(session);
-        }
 
         private void buildSet(String backup, String root, StopSignal stop)
                 throws IOException, SourceException, BuildException, StoppedException {

@@ -14,7 +14,6 @@ import dev.sluice.common.view.NodeView.Release;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.admin.NodeStatus;
@@ -34,16 +33,12 @@ import picocli.CommandLine.Parameters;
 public final class ClusterCommands {
     private ClusterCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new ClusterInfo(session), new Nodes(session), new GetLevel(session), new SetLevel(session));
+    public static List<Object> all() {
+        return List.of(new ClusterInfo(), new Nodes(), new GetLevel(), new SetLevel());
     }
 
     @Command(name = "cluster_info", description = "Shows cluster information from the meta leader.")
     private static final class ClusterInfo extends SessionCommand {
-        ClusterInfo(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             TextTable info = TextTable.facts("cluster_info");
@@ -76,10 +71,6 @@ public final class ClusterCommands {
                 defaultValue = "all",
                 description = "Filter by status: all, alive or unalive (default: all).")
         private NodeFilter filter;
-
-        Nodes(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -189,10 +180,6 @@ public final class ClusterCommands {
             name = "get_meta_level",
             description = "Shows the meta level, which controls automatic repair and balancing.")
     private static final class GetLevel extends SessionCommand {
-        GetLevel(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             String level = levelName(session.admin().functionLevel());
@@ -213,10 +200,6 @@ public final class ClusterCommands {
     private static final class SetLevel extends SessionCommand {
         @Parameters(paramLabel = "<level>", description = "stopped, blind, freezed, steady or lively.")
         private Level level;
-
-        SetLevel(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

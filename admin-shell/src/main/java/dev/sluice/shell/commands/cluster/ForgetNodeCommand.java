@@ -3,7 +3,6 @@ package dev.sluice.shell.commands.cluster;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -21,10 +20,6 @@ import picocli.CommandLine.Parameters;
 public final class ForgetNodeCommand extends SessionCommand {
     @Parameters(paramLabel = "<host:port>", description = "Server address, as listed by 'nodes'.")
     private String server;
-
-    public ForgetNodeCommand(ShellSession session) {
-        super(session);
-    }
 
     @Override
     public Integer call() {

@@ -7,7 +7,6 @@ import dev.sluice.common.net.HostNames;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.shell.session.Watch;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,8 +24,8 @@ import picocli.CommandLine.Parameters;
 public final class MaintenanceCommands {
     private MaintenanceCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new DrainNode(session), new SafeToStop(session));
+    public static List<Object> all() {
+        return List.of(new DrainNode(), new SafeToStop());
     }
 
     @Command(
@@ -48,10 +47,6 @@ public final class MaintenanceCommands {
 
         @Option(names = "--cancel", description = "End the drain. Replicas that have moved stay where they are.")
         private boolean cancel;
-
-        DrainNode(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -137,10 +132,6 @@ public final class MaintenanceCommands {
                 defaultValue = "0",
                 description = "Wait up to this long for the stop to become safe (default: 0).")
         private int waitSeconds;
-
-        SafeToStop(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {

@@ -7,7 +7,6 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -16,8 +15,8 @@ import picocli.CommandLine.Parameters;
 public final class MetaImageCommands {
     private MetaImageCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Checkpoint(session), new Status(session));
+    public static List<Object> all() {
+        return List.of(new Checkpoint(), new Status());
     }
 
     @Command(
@@ -37,10 +36,6 @@ public final class MetaImageCommands {
                 description = "The meta server that writes the image (default: a suitable follower).")
         private String member;
 
-        Checkpoint(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             LeaderCommand.execute(
@@ -58,10 +53,6 @@ public final class MetaImageCommands {
             name = "meta_checkpoint_status",
             description = "Shows the latest meta image, any image in progress, and what a restart would replay.")
     private static final class Status extends SessionCommand {
-        Status(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             JsonNode answer = LeaderCommand.execute(session, "meta.checkpoint-status", List.of());

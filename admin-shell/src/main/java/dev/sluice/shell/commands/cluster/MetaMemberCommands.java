@@ -35,7 +35,7 @@ public final class MetaMemberCommands {
     private MetaMemberCommands() {}
 
     public static List<Object> all(ShellSession session) {
-        return List.of(new Show(session), new Add(session), new Remove(session), new Replace(session));
+        return List.of(new Show(), new Add(session), new Remove(session), new Replace(session));
     }
 
     @Command(
@@ -46,10 +46,6 @@ public final class MetaMemberCommands {
                 "silent_ms: time since the leader last heard from the member."
             })
     private static final class Show extends SessionCommand {
-        Show(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             TextTable table = TextTable.columns("meta_members", "address", "id", "role", "index", "silent_ms");

@@ -10,7 +10,6 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.admin.BalancerRequestType;
 import dev.sluice.wire.admin.ConfigType;
 import dev.sluice.wire.admin.DddNodeInfo;
@@ -34,8 +33,8 @@ public final class OperationCommands {
 
     private OperationCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Balance(session), new Propose(session), new Diagnose(session), new Recover(session));
+    public static List<Object> all() {
+        return List.of(new Balance(), new Propose(), new Diagnose(), new Recover());
     }
 
     private static HostPort node(String text) {
@@ -91,10 +90,6 @@ public final class OperationCommands {
                 paramLabel = NODE,
                 description = "Destination node.")
         private String to;
-
-        Balance(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -156,10 +151,6 @@ public final class OperationCommands {
                 description = "With ASSIGN_PRIMARY: accept a node without a replica. The partition then starts empty.")
         private boolean force;
 
-        Propose(ShellSession session) {
-            super(session);
-        }
-
         @Override
         public Integer call() {
             try {
@@ -196,10 +187,6 @@ public final class OperationCommands {
                 description = "Make the most up-to-date live replica the only member of each partition. Writes that"
                         + " exist only on the unavailable nodes are lost.")
         private boolean assign;
-
-        Diagnose(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -315,10 +302,6 @@ public final class OperationCommands {
                 names = {"-l", "--skip_lost_partitions"},
                 description = "Recreate partitions that have no surviving replica as empty partitions.")
         private boolean skipLostPartitions;
-
-        Recover(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() throws InterruptedException {

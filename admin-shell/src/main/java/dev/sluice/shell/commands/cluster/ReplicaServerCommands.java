@@ -7,7 +7,6 @@ import dev.sluice.common.view.DiskView;
 import dev.sluice.common.view.ReplicaInfoView;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.ReplicaInfo;
 import java.util.List;
@@ -22,8 +21,8 @@ import picocli.CommandLine.Option;
 public final class ReplicaServerCommands {
     private ReplicaServerCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new DiskCapacity(session), new QueryReplicaInfo(session), new QueryReplicaDecree(session));
+    public static List<Object> all() {
+        return List.of(new DiskCapacity(), new QueryReplicaInfo(), new QueryReplicaDecree());
     }
 
     @Command(
@@ -33,10 +32,6 @@ public final class ReplicaServerCommands {
     private static final class DiskCapacity extends SessionCommand {
         @Mixin
         private AppAndServerOptions servers;
-
-        DiskCapacity(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -66,10 +61,6 @@ public final class ReplicaServerCommands {
                 names = {"-d", "--detailed"},
                 description = "Also show each server's app metadata.")
         private boolean detailed;
-
-        QueryReplicaInfo(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
@@ -122,10 +113,6 @@ public final class ReplicaServerCommands {
                 paramLabel = OperationCommands.GPID,
                 description = "Partition id.")
         private String gpid;
-
-        QueryReplicaDecree(ShellSession session) {
-            super(session);
-        }
 
         @Override
         public Integer call() {
