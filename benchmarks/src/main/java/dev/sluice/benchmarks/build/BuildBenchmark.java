@@ -1,12 +1,11 @@
 package dev.sluice.benchmarks.build;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.command.JsonText;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.shell.display.DisplayFormats;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -126,25 +125,16 @@ public final class BuildBenchmark implements Callable<Integer> {
             missing.forEach(line -> printProgress("%s", line));
             return 1;
         }
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
-            try {
-                FilesetProcess fileset = new FilesetProcess(home.resolve("bin/sluice"), directory, partitions, stop);
-                if (sides.contains(DUCKDB) && !compareWithDuckDb(directory, fileset)) {
-                    return 1;
-                }
-                boolean hasAllRows = sides.stream().allMatch(DUCKDB::equals)
-                        || measure(directory, new BuildVariantRunner(directory, fileset, spark, stop));
-                finish();
-                return hasAllRows ? 0 : 1;
-            } finally {
-                new LocalFileSystem().deleteTree(directory);
+        return WorkDirectory.run(parent, stop, spec.commandLine().getErr(), directory -> {
+            FilesetProcess fileset = new FilesetProcess(home.resolve("bin/sluice"), directory, partitions, stop);
+            if (sides.contains(DUCKDB) && !compareWithDuckDb(directory, fileset)) {
+                return 1;
             }
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in %s", parent);
-            return 1;
-        }
+            boolean hasAllRows = sides.stream().allMatch(DUCKDB::equals)
+                    || measure(directory, new BuildVariantRunner(directory, fileset, spark, stop));
+            finish();
+            return hasAllRows ? 0 : 1;
+        });
     }
 
     /** Returns false if DuckDB is missing. */
@@ -261,11 +251,7 @@ public final class BuildBenchmark implements Callable<Integer> {
         figures.put("rounds", rounds);
         figures.put("processors", Runtime.getRuntime().availableProcessors());
         figures.put("targets", Target.json(targets));
-        Path directory = json.toAbsolutePath().getParent();
-        if (directory != null) {
-            Files.createDirectories(directory);
-        }
-        Files.writeString(json, JsonText.indented(figures) + "\n");
+        Output.writeJson(json, figures);
 
         PrintWriter out = spec.commandLine().getOut();
         targets.forEach(out::println);
@@ -303,8 +289,6 @@ public final class BuildBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String format, @Nullable Object... arguments) {
-        PrintWriter err = spec.commandLine().getErr();
-        err.println(String.format(Locale.ROOT, format, arguments));
-        err.flush();
+        Output.line(spec.commandLine().getErr(), format, arguments);
     }
 }

@@ -1,11 +1,12 @@
 package dev.sluice.benchmarks.build;
 
+import static dev.sluice.benchmarks.measure.Output.text;
+
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
 import dev.sluice.common.view.TextTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
@@ -127,9 +128,5 @@ final class BuildReport {
 
     private static BuildVariantRun.Job job(BuildVariantRun run) {
         return Objects.requireNonNull(run.job());
-    }
-
-    private static String text(String format, Object... arguments) {
-        return String.format(Locale.ROOT, format, arguments);
     }
 }

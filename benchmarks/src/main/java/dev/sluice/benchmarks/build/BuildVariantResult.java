@@ -33,10 +33,6 @@ final class BuildVariantResult {
         return side;
     }
 
-    List<BuildVariantRun> rounds() {
-        return List.copyOf(rounds);
-    }
-
     /** The run with the larger input; null if there was none. */
     @Nullable
     BuildVariantRun larger() {

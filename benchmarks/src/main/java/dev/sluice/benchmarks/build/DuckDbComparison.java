@@ -1,5 +1,7 @@
 package dev.sluice.benchmarks.build;
 
+import static dev.sluice.benchmarks.measure.Output.text;
+
 import dev.sluice.benchmarks.measure.MeasuredProcess;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
@@ -167,9 +168,5 @@ final class DuckDbComparison {
 
     private static String percent(double share) {
         return text("%.0f %%", 100 * share);
-    }
-
-    private static String text(String format, Object... arguments) {
-        return String.format(Locale.ROOT, format, arguments);
     }
 }

@@ -2,8 +2,6 @@ package dev.sluice.benchmarks.data;
 
 /** A backend that executes the benchmark's operations. */
 interface BenchmarkBackend {
-    String name();
-
     /** Starts a read. {@code done} is called on completion, possibly before this method returns. */
     void read(long row, Done done);
 

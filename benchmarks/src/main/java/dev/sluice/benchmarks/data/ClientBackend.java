@@ -16,11 +16,6 @@ final class ClientBackend implements BenchmarkBackend {
     }
 
     @Override
-    public String name() {
-        return "client, over RPC";
-    }
-
-    @Override
     public int inFlightMax() {
         return inFlightMax;
     }

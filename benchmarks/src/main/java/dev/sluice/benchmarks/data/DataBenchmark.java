@@ -1,6 +1,7 @@
 package dev.sluice.benchmarks.data;
 
 import dev.sluice.benchmarks.measure.OpenLoop;
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Target;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.build.BuildOptions;
@@ -15,7 +16,6 @@ import dev.sluice.client.ClientOptions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
-import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.dist.onebox.Onebox;
@@ -423,16 +423,10 @@ public final class DataBenchmark implements Callable<Integer> {
         all.put("processors", Runtime.getRuntime().availableProcessors());
         all.put("cases", cases.stream().map(Case::json).toList());
         all.put("targets", Target.json(targets.targets()));
-        Path parent = json.toAbsolutePath().getParent();
-        if (parent != null) {
-            Files.createDirectories(parent);
-        }
-        Files.writeString(json, JsonText.indented(all) + "\n");
+        Output.writeJson(json, all);
     }
 
     private void printProgress(String format, @Nullable Object... arguments) {
-        PrintWriter err = spec.commandLine().getErr();
-        err.println(String.format(Locale.ROOT, format, arguments));
-        err.flush();
+        Output.line(spec.commandLine().getErr(), format, arguments);
     }
 }

@@ -58,11 +58,6 @@ final class EngineBackend implements BenchmarkBackend, AutoCloseable {
     }
 
     @Override
-    public String name() {
-        return "engine, one thread";
-    }
-
-    @Override
     public int inFlightMax() {
         return 1;
     }

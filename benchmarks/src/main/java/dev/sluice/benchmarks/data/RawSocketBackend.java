@@ -81,11 +81,6 @@ final class RawSocketBackend implements BenchmarkBackend, AutoCloseable {
     }
 
     @Override
-    public String name() {
-        return "sockets alone";
-    }
-
-    @Override
     public int inFlightMax() {
         return inFlightMax;
     }

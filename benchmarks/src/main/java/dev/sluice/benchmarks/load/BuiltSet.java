@@ -46,7 +46,7 @@ record BuiltSet(LoadRows rows, Path root, String cluster, String app, List<Path>
         }
     }
 
-    private static List<Path> files(Path root) throws IOException {
+    static List<Path> files(Path root) throws IOException {
         try (Stream<Path> all = Files.walk(root)) {
             return all.filter(path -> path.toString().endsWith(".sst")).sorted().toList();
         }

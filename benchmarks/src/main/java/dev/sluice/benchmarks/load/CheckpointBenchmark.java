@@ -1,7 +1,9 @@
 package dev.sluice.benchmarks.load;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
@@ -17,16 +19,12 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
@@ -107,19 +105,12 @@ public final class CheckpointBenchmark implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
+        return WorkDirectory.run(parent, stop, spec.commandLine().getOut(), directory -> {
             Logging.toFile(directory.resolve("benchmark.log"));
             measure(directory);
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in %s", parent);
-            return 1;
-        } finally {
-            new LocalFileSystem().deleteTree(directory);
-        }
-        targets.forEach(target -> printProgress("%s", target));
-        return 0;
+            targets.forEach(target -> printProgress("%s", target));
+            return 0;
+        });
     }
 
     private void measure(Path directory) throws IOException, BuildException, StoppedException {
@@ -317,8 +308,6 @@ public final class CheckpointBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String format, Object... arguments) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(String.format(Locale.ROOT, format, arguments));
-        out.flush();
+        Output.line(spec.commandLine().getOut(), format, arguments);
     }
 }

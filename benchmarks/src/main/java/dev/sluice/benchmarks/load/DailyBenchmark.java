@@ -3,16 +3,14 @@ package dev.sluice.benchmarks.load;
 import dev.sluice.benchmarks.load.DailyReport.Memory;
 import dev.sluice.benchmarks.load.DailyReport.Pair;
 import dev.sluice.benchmarks.measure.MeasuredProcess;
+import dev.sluice.benchmarks.measure.Output;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.command.JsonText;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,19 +134,10 @@ public final class DailyBenchmark implements Callable<Integer> {
         requireUpTo("--days", days, REPEATS_MAX);
         requireUpTo("--rounds", rounds, REPEATS_MAX);
         requireUpTo("--seconds", seconds, REPEATS_MAX);
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
-            try {
-                Logging.toFile(directory.resolve("benchmark.log"));
-                return pauseModes.isEmpty() ? print(measure(directory)) : measurePauses(directory);
-            } finally {
-                new LocalFileSystem().deleteTree(directory);
-            }
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in " + parent);
-            return 1;
-        }
+        return WorkDirectory.run(parent, stop, spec.commandLine().getErr(), directory -> {
+            Logging.toFile(directory.resolve("benchmark.log"));
+            return pauseModes.isEmpty() ? print(measure(directory)) : measurePauses(directory);
+        });
     }
 
     private DailyRun newRun(Path directory) {
@@ -203,11 +192,7 @@ public final class DailyBenchmark implements Callable<Integer> {
         report.targets().forEach(out::println);
         out.println("wrong reads: " + report.failures().wrong());
         out.flush();
-        Path jsonDirectory = json.toAbsolutePath().getParent();
-        if (jsonDirectory != null) {
-            Files.createDirectories(jsonDirectory);
-        }
-        Files.writeString(json, JsonText.indented(report.json()) + "\n");
+        Output.writeJson(json, report.json());
         out.println("results as JSON: " + json);
         out.flush();
         return report.failures().all() == 0 ? 0 : 1;
@@ -220,8 +205,6 @@ public final class DailyBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String text) {
-        PrintWriter err = spec.commandLine().getErr();
-        err.println(text);
-        err.flush();
+        Output.line(spec.commandLine().getErr(), "%s", text);
     }
 }

@@ -17,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /** One end-to-end round from input file to readable rows: {@code sluice load} and the first reads, plus a file copy baseline. */
 final class EndToEndLoadRun {
@@ -65,7 +64,7 @@ final class EndToEndLoadRun {
                 phases = load(input, root, cluster);
                 requireAllRows(input, cluster, appId);
             }
-            return new Round(copy(input, files(root)), phases);
+            return new Round(copy(input, BuiltSet.files(root)), phases);
         } finally {
             new LocalFileSystem().deleteTree(root);
         }
@@ -137,11 +136,5 @@ final class EndToEndLoadRun {
 
     private static Cost cost(long nanos, long cpuNanos) {
         return new Cost(nanos / 1e9, cpuNanos / 1e9);
-    }
-
-    private static List<Path> files(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all.filter(path -> path.toString().endsWith(".sst")).sorted().toList();
-        }
     }
 }

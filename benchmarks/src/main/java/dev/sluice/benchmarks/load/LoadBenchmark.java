@@ -1,21 +1,20 @@
 package dev.sluice.benchmarks.load;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.command.JsonText;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.TaskProgress;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -162,18 +161,7 @@ public final class LoadBenchmark implements Callable<Integer> {
     public Integer call() throws Exception {
         validateOptions();
         List<LoadCase> cases = cases();
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
-            try {
-                return measure(directory, cases);
-            } finally {
-                new LocalFileSystem().deleteTree(directory);
-            }
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in %s", parent);
-            return 1;
-        }
+        return WorkDirectory.run(parent, stop, spec.commandLine().getErr(), directory -> measure(directory, cases));
     }
 
     private int measure(Path directory, List<LoadCase> cases) throws IOException, BuildException, StoppedException {
@@ -301,11 +289,7 @@ public final class LoadBenchmark implements Callable<Integer> {
         all.put("client", client.json());
         all.put("cases", results.stream().map(LoadResult::json).toList());
         all.put("targets", Target.json(targets));
-        Path directory = json.toAbsolutePath().getParent();
-        if (directory != null) {
-            Files.createDirectories(directory);
-        }
-        Files.writeString(json, JsonText.indented(all) + "\n");
+        Output.writeJson(json, all);
     }
 
     private List<LoadCase> cases() {
@@ -353,8 +337,6 @@ public final class LoadBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String format, @Nullable Object... arguments) {
-        PrintWriter err = spec.commandLine().getErr();
-        err.println(String.format(Locale.ROOT, format, arguments));
-        err.flush();
+        Output.line(spec.commandLine().getErr(), format, arguments);
     }
 }

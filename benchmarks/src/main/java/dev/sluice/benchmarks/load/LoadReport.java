@@ -1,5 +1,7 @@
 package dev.sluice.benchmarks.load;
 
+import static dev.sluice.benchmarks.measure.Output.text;
+
 import dev.sluice.benchmarks.load.LoadResult.ForegroundFigures;
 import dev.sluice.benchmarks.load.LoadResult.Time;
 import dev.sluice.benchmarks.measure.Summary;
@@ -95,9 +97,5 @@ final class LoadReport {
 
     private static String mib(long bytes) {
         return bytes == 0 ? "?" : text("%,.0f", bytes / BYTES_PER_MIB);
-    }
-
-    private static String text(String format, Object... arguments) {
-        return String.format(Locale.ROOT, format, arguments);
     }
 }

@@ -1,11 +1,12 @@
 package dev.sluice.benchmarks.load;
 
+import static dev.sluice.benchmarks.measure.Output.text;
+
 import dev.sluice.benchmarks.load.LoadResult.ForegroundFigures;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** The performance targets of loads on two cores, evaluated for a run. */
 final class LoadTargets {
@@ -98,10 +99,6 @@ final class LoadTargets {
                         loadCase.title(), plain(PUBLISH_WRITE_MS_MAX), pause),
                 pause,
                 pause <= PUBLISH_WRITE_MS_MAX));
-    }
-
-    private static String text(String format, Object... arguments) {
-        return String.format(Locale.ROOT, format, arguments);
     }
 
     /** Formats a number, without decimals if it is an integer. */

@@ -1,13 +1,10 @@
 package dev.sluice.benchmarks.load;
 
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -94,28 +91,18 @@ public final class MonthBenchmark implements Callable<Integer> {
         MonthRun.Plan plan = plan();
         StopSignal stop = new StopSignal();
         PrintWriter out = spec.commandLine().getOut();
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
-            try {
-                Logging.toFile(directory.resolve("benchmark.log"));
-                MonthReport report = new MonthRun(plan, directory, stop).run(day -> {
-                    out.println(day.describe());
-                    out.flush();
-                });
-                out.println();
-                out.println(report.table());
-                report.targets().forEach(out::println);
-                return report.wrongReads() == 0 ? 0 : 1;
-            } finally {
-                new LocalFileSystem().deleteTree(directory);
-            }
-        } catch (StoppedException e) {
-            out.println("stopped; removed the temporary files in " + parent);
-            return 1;
-        } finally {
+        return WorkDirectory.run(parent, stop, out, directory -> {
+            Logging.toFile(directory.resolve("benchmark.log"));
+            MonthReport report = new MonthRun(plan, directory, stop).run(day -> {
+                out.println(day.describe());
+                out.flush();
+            });
+            out.println();
+            out.println(report.table());
+            report.targets().forEach(out::println);
             out.flush();
-        }
+            return report.wrongReads() == 0 ? 0 : 1;
+        });
     }
 
     private MonthRun.Plan plan() {

@@ -2,8 +2,10 @@ package dev.sluice.benchmarks.load;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
@@ -11,18 +13,13 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -81,20 +78,13 @@ public final class ScrubBenchmark implements Callable<Integer> {
         if (rounds < 1) {
             throw new ParameterException(spec.commandLine(), "--rounds is " + rounds + ", expected at least 1");
         }
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
+        return WorkDirectory.run(parent, stop, spec.commandLine().getOut(), directory -> {
             Logging.toFile(directory.resolve("benchmark.log"));
             Summary ratios = Summary.of(measure(directory));
             String what = "read p99 during a scrub ÷ quiet at most " + RATIO_MAX + ": " + ratios;
             printProgress("%s", new Target(what, ratios.median(), ratios.median() <= RATIO_MAX));
             return 0;
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in %s", parent);
-            return 1;
-        } finally {
-            new LocalFileSystem().deleteTree(directory);
-        }
+        });
     }
 
     private List<Double> measure(Path directory) throws IOException, BuildException, StoppedException {
@@ -161,8 +151,6 @@ public final class ScrubBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String format, Object... arguments) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(String.format(Locale.ROOT, format, arguments));
-        out.flush();
+        Output.line(spec.commandLine().getOut(), format, arguments);
     }
 }

@@ -1,7 +1,9 @@
 package dev.sluice.benchmarks.load;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.benchmarks.measure.Target;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
@@ -9,15 +11,11 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.Table;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -88,18 +86,11 @@ public final class SwitchBenchmark implements Callable<Integer> {
         if (partitions < 2) {
             throw new ParameterException(spec.commandLine(), "--partitions is " + partitions + ", expected at least 2");
         }
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
+        return WorkDirectory.run(parent, stop, spec.commandLine().getOut(), directory -> {
             Logging.toFile(directory.resolve("benchmark.log"));
             print(target(measure(directory)).toString());
             return 0;
-        } catch (StoppedException e) {
-            print("stopped; removed the temporary files in " + parent);
-            return 1;
-        } finally {
-            new LocalFileSystem().deleteTree(directory);
-        }
+        });
     }
 
     static Target target(List<Round> rounds) {
@@ -175,8 +166,6 @@ public final class SwitchBenchmark implements Callable<Integer> {
     }
 
     private void print(String text) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(text);
-        out.flush();
+        Output.line(spec.commandLine().getOut(), "%s", text);
     }
 }

@@ -1,18 +1,17 @@
 package dev.sluice.benchmarks.load;
 
 import dev.sluice.benchmarks.load.EndToEndLoadRun.Round;
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Summary;
+import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -96,18 +95,7 @@ public final class VisibleBenchmark implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--size, --partitions and --rounds: expected 1 or more of each");
         }
-        Files.createDirectories(parent);
-        Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "sluice-benchmark-");
-        try (StopOnExit ignored = new StopOnExit(stop)) {
-            try {
-                return measure(directory);
-            } finally {
-                new LocalFileSystem().deleteTree(directory);
-            }
-        } catch (StoppedException e) {
-            printProgress("stopped; removed the temporary files in " + parent);
-            return 1;
-        }
+        return WorkDirectory.run(parent, stop, spec.commandLine().getErr(), directory -> measure(directory));
     }
 
     private int measure(Path directory) throws IOException, StoppedException {
@@ -186,8 +174,6 @@ public final class VisibleBenchmark implements Callable<Integer> {
     }
 
     private void printProgress(String text) {
-        PrintWriter err = spec.commandLine().getErr();
-        err.println(text);
-        err.flush();
+        Output.line(spec.commandLine().getErr(), "%s", text);
     }
 }

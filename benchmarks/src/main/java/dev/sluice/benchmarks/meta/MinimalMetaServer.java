@@ -1,6 +1,8 @@
 package dev.sluice.benchmarks.meta;
 
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.image.ImageWriteThrottle;
@@ -32,7 +34,14 @@ final class MinimalMetaServer implements AutoCloseable {
         images = new ImageStore(new LocalFileSystem(), directory.resolve("images"), new ImageWriteThrottle());
         journal = new RatisJournal(
                 new RatisOptions(
-                        directory.resolve("journal"), self, members, "127.0.0.1", FIRST_ELECTION_MS, ELECTION_MS),
+                        directory.resolve("journal"),
+                        self,
+                        members,
+                        "127.0.0.1",
+                        FIRST_ELECTION_MS,
+                        ELECTION_MS,
+                        ServerTlsMode.OFF,
+                        AccessRules.OFF),
                 images);
         leader = new MetaLeader(loop, journal, failure -> {
             throw new IllegalStateException("fatal error in a meta server", failure);
@@ -42,10 +51,6 @@ final class MinimalMetaServer implements AutoCloseable {
 
     boolean isLeader() {
         return leader.findTerm().isPresent();
-    }
-
-    MetaLeader leader() {
-        return leader;
     }
 
     /** Submits a record for commit. */

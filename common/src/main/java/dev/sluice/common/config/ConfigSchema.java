@@ -51,13 +51,6 @@ public final class ConfigSchema {
         return new ConfigSchema(options);
     }
 
-    /** Returns the union of both schemas. An option instance that is in both is included once. */
-    public ConfigSchema and(ConfigSchema other) {
-        Set<Option<?>> both = new LinkedHashSet<>(options);
-        both.addAll(other.options);
-        return new ConfigSchema(new ArrayList<>(both));
-    }
-
     public List<Option<?>> options() {
         return options;
     }

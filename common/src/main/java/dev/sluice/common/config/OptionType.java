@@ -30,8 +30,6 @@ record OptionType<T>(
             new OptionType<>("integer", Integer::valueOf, Object::toString, Integer::compare, ValueType.INTEGER);
     static final OptionType<Long> LONG =
             new OptionType<>("integer", Long::valueOf, Object::toString, Long::compare, ValueType.LONG);
-    static final OptionType<Double> DECIMAL =
-            new OptionType<>("decimal", OptionType::parseDecimal, Object::toString, Double::compare, ValueType.DECIMAL);
     static final OptionType<Long> BYTES = new OptionType<>(
             "bytes (a number with an optional suffix K, M, G, T)",
             OptionType::parseBytes,
@@ -77,14 +75,6 @@ record OptionType<T>(
                 Function.identity(),
                 null,
                 ValueType.TEXT);
-    }
-
-    private static Double parseDecimal(String text) {
-        double value = Double.parseDouble(text);
-        if (!Double.isFinite(value)) {
-            throw new IllegalArgumentException("not a finite number");
-        }
-        return value;
     }
 
     private static Boolean parseBool(String text) {

@@ -22,10 +22,6 @@ public final class Options {
         return new Option<>(section, name, OptionType.LONG);
     }
 
-    public static Option<Double> decimal(String section, String name) {
-        return new Option<>(section, name, OptionType.DECIMAL);
-    }
-
     /** A number of bytes; {@code 64M} is 64 × 1024 × 1024. */
     public static Option<Long> bytes(String section, String name) {
         return new Option<>(section, name, OptionType.BYTES);

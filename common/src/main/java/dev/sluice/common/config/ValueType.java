@@ -4,7 +4,6 @@ package dev.sluice.common.config;
 public enum ValueType {
     INTEGER,
     LONG,
-    DECIMAL,
     BOOLEAN,
     TEXT
 }

@@ -26,11 +26,6 @@ public enum ValueFormat {
         this.headerBytes = headerBytes;
     }
 
-    /** The size of the header that precedes the user data. */
-    public int headerBytes() {
-        return headerBytes;
-    }
-
     /** Encodes a value. Version 0 omits the timetag. */
     public byte[] of(int expireTsSeconds, long timetag, byte[] userData) {
         ByteBuffer value = ByteBuffer.allocate(headerBytes + userData.length);

@@ -91,7 +91,6 @@ public final class CommonRoutes {
         return switch (type) {
             case INTEGER -> "FV_INT32";
             case LONG -> "FV_INT64";
-            case DECIMAL -> "FV_DOUBLE";
             case BOOLEAN -> "FV_BOOL";
             case TEXT -> "FV_STRING";
         };

@@ -52,11 +52,6 @@ public record HttpQuery(
         headers = Map.copyOf(headers);
     }
 
-    /** Parses a request without headers. */
-    static HttpQuery parse(boolean post, String target, String body) {
-        return parse(post, target, body, Map.of());
-    }
-
     /** Parses the request target. Throws {@link BadRequestException} if it is malformed. */
     static HttpQuery parse(boolean post, String target, String body, Map<String, String> headers) {
         if (!target.startsWith("/")) {

@@ -27,11 +27,6 @@ public final class HttpService implements Consumer<ChannelPipeline> {
     private final AtomicInteger connections = new AtomicInteger();
 
     /** @param executor runs the route handlers; if it rejects a task, the client gets a 503 */
-    public HttpService(HttpRoutes routes, Executor executor, HttpLimits limits) {
-        this(routes, executor, limits, AccessRules.OFF, new AccessDenialLog());
-    }
-
-    /** Creates a service that enforces the given access rules. */
     public HttpService(
             HttpRoutes routes, Executor executor, HttpLimits limits, AccessRules rules, AccessDenialLog denials) {
         this(routes, executor, limits, rules, denials, MemoryBudget.ofHeap(8));

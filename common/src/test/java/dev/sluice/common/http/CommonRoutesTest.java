@@ -214,7 +214,7 @@ class CommonRoutesTest {
 
     private RouteResponse get(String target) {
         RouteResponse[] answer = new RouteResponse[1];
-        routes.answer(HttpQuery.parse(false, target, "")).thenAccept(each -> answer[0] = each);
+        routes.answer(HttpQuery.parse(false, target, "", Map.of())).thenAccept(each -> answer[0] = each);
         return answer[0];
     }
 }

@@ -97,14 +97,14 @@ class PegasusMetricsRouteTest {
                 "types=replica&since=5      | unknown parameter 'since': expected one of attributes, detail, ids, metrics, types, with_metric_fields",
             })
     void explainsInvalidParameters(String query, String message) {
-        RouteResponse answer = route.answer(HttpQuery.parse(false, "/metrics?" + query, ""));
+        RouteResponse answer = route.answer(HttpQuery.parse(false, "/metrics?" + query, "", Map.of()));
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.body()).isEqualTo("{\"error_message\":\"" + message + "\"}\n");
     }
 
     private JsonNode get(String query) throws Exception {
         return new ObjectMapper()
-                .readTree(route.answer(HttpQuery.parse(false, "/metrics?" + query, ""))
+                .readTree(route.answer(HttpQuery.parse(false, "/metrics?" + query, "", Map.of()))
                         .body());
     }
 

@@ -94,12 +94,10 @@ public final class Readiness {
         }
     }
 
-    /** Returns true if the meta servers are waiting for {@code recover}. Blocks until there is a leader or the timeout expires. */
-    public static boolean isUnderRecovery(SluiceClient client, int timeoutMs) {
-        return isUnderRecovery(client, timeoutMs, () -> {});
-    }
-
-    /** Returns true if the meta servers are waiting for {@code recover}. Aborts if {@code abortCheck} throws. */
+    /**
+     * Returns true if the meta servers are waiting for {@code recover}. Blocks until there is a leader or the timeout expires. Aborts if
+     * {@code abortCheck} throws.
+     */
     public static <E extends Exception> boolean isUnderRecovery(
             SluiceClient client, int timeoutMs, AbortCheck<E> abortCheck) throws E {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);

@@ -68,10 +68,11 @@ final class RecoverTest {
             // A call is retried until its deadline, and may then end with a timeout, so several calls must fit.
             try (SluiceClient probe =
                     SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withAdminTimeoutMs(500))) {
-                assertThat(Readiness.isUnderRecovery(probe, PATIENCE_MS)).isTrue();
+                assertThat(Readiness.isUnderRecovery(probe, PATIENCE_MS, () -> {}))
+                        .isTrue();
             }
             String hint = client.admin().operations().recover(with(layout, absent), true, false);
-            assertThat(Readiness.isUnderRecovery(client, 20_000)).isFalse();
+            assertThat(Readiness.isUnderRecovery(client, 20_000, () -> {})).isFalse();
             assertThat(hint).contains("skipped nodes");
 
             client.admin().awaitHealthy("orders", PATIENCE_MS);

@@ -18,6 +18,8 @@ import dev.sluice.common.rpc.server.NettyRpcServer;
 import dev.sluice.common.rpc.server.PortServices;
 import dev.sluice.common.rpc.server.RpcMeter;
 import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.common.security.AccessDenialLog;
+import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
 import dev.sluice.common.security.TlsSettings;
@@ -182,7 +184,8 @@ class TlsTest {
                 null,
                 RpcLimits.DEFAULT,
                 new PortServices(
-                        new HttpService(routes, Runnable::run, HttpLimits.DEFAULT),
+                        new HttpService(
+                                routes, Runnable::run, HttpLimits.DEFAULT, AccessRules.OFF, new AccessDenialLog()),
                         code -> RpcMeter.NONE,
                         new ServerTlsMode(tls, true, required, certificateRequired),
                         null));

@@ -12,10 +12,6 @@ public interface LiveNodes {
     /** All registered nodes, alive or not. */
     List<LiveNode> nodes();
 
-    default boolean isAlive(HostPort address) {
-        return nodes().stream().anyMatch(node -> node.alive() && node.address().equals(address));
-    }
-
     /** How many nodes can take new replicas: those that are alive and not draining. */
     default int aliveCount() {
         return (int) nodes().stream()

@@ -104,7 +104,8 @@ final class BackupPolicyRules {
                     keep(request.getHistoryCountToKeep()),
                     0,
                     false,
-                    name);
+                    name,
+                    0);
             return changed(scheduleRecords(state, appIds, schedule));
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()));
@@ -183,7 +184,8 @@ final class BackupPolicyRules {
                     request.isSetHistoryCountToKeep() ? keep(request.getHistoryCountToKeep()) : known.keep(),
                     0,
                     request.isSetDisable() ? request.isDisable() : known.isOff(),
-                    known.policy());
+                    known.policy(),
+                    0);
             for (AppCheckpoints each : before) {
                 records.add(new ScheduleSet(each.appId(), removed.remove(each.appId()) ? null : schedule));
             }

@@ -322,7 +322,9 @@ public final class RestoreHandlers {
                         loadOptions.verify(),
                         Math.min(loadOptions.minReplicaCount(), app.maxReplicaCount()),
                         0,
-                        wallMs)
+                        wallMs,
+                        null,
+                        null)
                 .confinedTo(StoredSet.names(found.reached), state.format());
     }
 

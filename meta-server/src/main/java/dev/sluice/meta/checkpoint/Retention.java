@@ -21,12 +21,10 @@ import java.util.Set;
 final class Retention {
     private Retention() {}
 
-    /** The scheduled checkpoints that are past the schedule's retention and not in use, newest first. */
-    static List<Checkpoint> surplus(MetaState state, int appId, long wallMs) {
-        return surplus(state, appId, wallMs, Set.of());
-    }
-
-    /** The checkpoints with epochs in {@code damaged} do not count toward the number kept. */
+    /**
+     * The scheduled checkpoints that are past the schedule's retention and not in use, newest first. Those with epochs in {@code damaged}
+     * do not count toward the number kept.
+     */
     static List<Checkpoint> surplus(MetaState state, int appId, long wallMs, Set<Long> damaged) {
         AppCheckpoints checkpoints = state.checkpointsOf(appId);
         Schedule schedule = checkpoints.schedule();

@@ -2,10 +2,8 @@ package dev.sluice.meta.guardian;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Learners, moves and primary handovers in progress. They are not journaled, so a new leader starts without them.
@@ -16,17 +14,6 @@ import java.util.TreeMap;
  */
 public record PendingChanges(Map<Gpid, Map<HostPort, Long>> learners, Map<Gpid, Move> moves, Map<Gpid, Long> asked) {
     public static final PendingChanges NONE = new PendingChanges(Map.of(), Map.of(), Map.of());
-
-    /** Learners with signature 0, and nothing else. */
-    public static PendingChanges learning(Map<Gpid, List<HostPort>> learners) {
-        Map<Gpid, Map<HostPort, Long>> signed = new TreeMap<>();
-        learners.forEach((gpid, nodes) -> {
-            Map<HostPort, Long> signatures = new LinkedHashMap<>();
-            nodes.forEach(node -> signatures.put(node, 0L));
-            signed.put(gpid, signatures);
-        });
-        return new PendingChanges(signed, Map.of(), Map.of());
-    }
 
     List<HostPort> learners(Gpid gpid) {
         return List.copyOf(learners.getOrDefault(gpid, Map.of()).keySet());

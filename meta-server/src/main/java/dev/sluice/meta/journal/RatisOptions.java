@@ -47,25 +47,6 @@ public record RatisOptions(
         }
     }
 
-    /** Creates options without TLS or access control. */
-    public RatisOptions(
-            Path directory,
-            int self,
-            List<Member> members,
-            String bindHost,
-            long firstElectionTimeoutMs,
-            long electionTimeoutMs) {
-        this(
-                directory,
-                self,
-                members,
-                bindHost,
-                firstElectionTimeoutMs,
-                electionTimeoutMs,
-                ServerTlsMode.OFF,
-                AccessRules.OFF);
-    }
-
     /** How long a joining member may be silent before it counts as dead. Ratis' own limit is six election timeouts. */
     long joinSilentMsMax() {
         return 10 * electionTimeoutMs;

@@ -108,7 +108,9 @@ final class LoadHistoryQuery {
                 "",
                 0,
                 0,
-                load.origin().startedAtMs());
+                load.origin().startedAtMs(),
+                null,
+                null);
         return Optional.of(new AppLoad(plan, new AppPhase.Ended(result.status(), result.reason(), 0), List.of()));
     }
 }

@@ -212,7 +212,8 @@ final class LoadStartCheck {
                 Math.min(options.minReplicaCount(), now.maxReplicaCount()),
                 priority,
                 wallMs,
-                conditions(state, now, wallMs));
+                conditions(state, now, wallMs),
+                null);
     }
 
     /** The conditions that the request asks for; null if there are none. */

@@ -67,10 +67,6 @@ public final class NodeRegistry implements StateListener {
     private long nextListingMs;
     private EventLoop.@Nullable Timer ticking;
 
-    public NodeRegistry(EventLoop loop, MetaLeader leader, NodeOptions options, LoadDirectives loads) {
-        this(loop, leader, options, loads, CheckpointOrders.NONE);
-    }
-
     public NodeRegistry(
             EventLoop loop,
             MetaLeader leader,

@@ -29,20 +29,6 @@ public record Schedule(
     /** The format version that added {@link #fullEveryMs}. */
     public static final int FULL_SINCE = 7;
 
-    /** A schedule without periodic full checkpoints. */
-    public Schedule(
-            String provider,
-            String root,
-            String place,
-            ScheduleTimes times,
-            long sinceMs,
-            int keep,
-            long keepMs,
-            boolean isOff,
-            String policy) {
-        this(provider, root, place, times, sinceMs, keep, keepMs, isOff, policy, 0);
-    }
-
     /** True if a checkpoint that starts at {@code nowMs} must not reuse the files of one that started at {@code previousMs}. */
     public boolean wantsFull(long previousMs, long nowMs) {
         return fullEveryMs > 0 && previousMs / fullEveryMs != nowMs / fullEveryMs;

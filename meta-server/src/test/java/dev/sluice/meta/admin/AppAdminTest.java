@@ -319,8 +319,8 @@ class AppAdminTest {
     @Test
     void aReplicaCountThatWouldBlockALoadIsRefusedUntilTheLoadCanFollowIt() {
         int appId = meta.create("orders");
-        meta.record(new LoadStarted(
-                new LoadPlan(9, appId, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 0)));
+        meta.record(new LoadStarted(new LoadPlan(
+                9, appId, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 0, null, null)));
         SetMaxReplicaCountRequest one = new SetMaxReplicaCountRequest("orders", 1);
         assertThat(meta.call(AdminRpcs.SET_MAX_REPLICA_COUNT, one).getHintMessage())
                 .contains("wait for the load to finish, or cancel it");

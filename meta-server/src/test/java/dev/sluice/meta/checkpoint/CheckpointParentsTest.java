@@ -45,7 +45,7 @@ final class CheckpointParentsTest {
     private void load(long id, String provider, String verify, BulkLoadStatus result) {
         LoadSource source = new LoadSource(provider, "/sets", "c", "users");
         replay(
-                new LoadStarted(new LoadPlan(id, USERS, source, 0, 0, verify, 1, 0, 0)),
+                new LoadStarted(new LoadPlan(id, USERS, source, 0, 0, verify, 1, 0, 0, null, null)),
                 new LoadChanged(USERS, id, new ManifestsPinned(List.of(new ManifestPin("digest", 1, 1, true)))),
                 new LoadChanged(USERS, id, new Moved(new Ended(result, new LoadError(ErrorCode.ERR_OK, ""), id))));
     }

@@ -53,7 +53,7 @@ final class RetentionTest {
     private List<Long> surplus(int keep, long keepMs, long nowMs) {
         Schedule schedule = new ScheduleBuilder().keep(keep).keepMs(keepMs).build();
         replay(new ScheduleSet(USERS, schedule));
-        return Retention.surplus(state, USERS, nowMs).stream()
+        return Retention.surplus(state, USERS, nowMs, Set.of()).stream()
                 .map(Checkpoint::epoch)
                 .toList();
     }
@@ -80,7 +80,7 @@ final class RetentionTest {
     @Test
     void checkpointReadByALoadIsKeptUnderAnyPathSpelling() {
         LoadSource source = new LoadSource("other_name", "elsewhere", "1", "users");
-        replay(new LoadStarted(new LoadPlan(90, COPY, source, 0, 0, "full", 1, 0, 0)));
+        replay(new LoadStarted(new LoadPlan(90, COPY, source, 0, 0, "full", 1, 0, 0, null, null)));
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L);
         replay(new LoadCleared(COPY));
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
@@ -136,7 +136,7 @@ final class RetentionTest {
     void aScheduleDeletesNothingInAnotherDirectory() {
         replay(new ScheduleSet(
                 USERS, new ScheduleBuilder().root("/other").place("/other").build()));
-        assertThat(Retention.surplus(state, USERS, 10_000)).isEmpty();
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of())).isEmpty();
     }
 
     @Test

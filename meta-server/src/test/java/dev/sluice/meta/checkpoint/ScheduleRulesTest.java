@@ -134,8 +134,8 @@ final class ScheduleRulesTest {
     void runsMissedDuringALoadAreCombinedIntoOne() {
         set(every(3600));
         runUntil("2026-03-27T12:30", "");
-        replay(new LoadStarted(
-                new LoadPlan(nowMs, 1, new LoadSource("local", "r", "c", "users"), 0, 0, "full", 1, 0, nowMs)));
+        replay(new LoadStarted(new LoadPlan(
+                nowMs, 1, new LoadSource("local", "r", "c", "users"), 0, 0, "full", 1, 0, nowMs, null, null)));
         assertThat(runUntil("2026-03-27T17:20", "")).isEmpty();
         assertThat(ScheduleRules.waitsFor(state, state.checkpointsOf(1), nowMs))
                 .hasValueSatisfying(why -> assertThat(why).contains("has a load in progress"));

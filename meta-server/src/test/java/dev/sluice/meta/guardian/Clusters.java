@@ -9,6 +9,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -124,5 +125,16 @@ final class Clusters {
 
     ClusterView view() {
         return new ClusterView(NOW_MS, nodes);
+    }
+
+    /** Learners with signature 0, and nothing else. */
+    static PendingChanges learning(Map<Gpid, List<HostPort>> learners) {
+        Map<Gpid, Map<HostPort, Long>> signed = new TreeMap<>();
+        learners.forEach((gpid, nodes) -> {
+            Map<HostPort, Long> signatures = new LinkedHashMap<>();
+            nodes.forEach(node -> signatures.put(node, 0L));
+            signed.put(gpid, signatures);
+        });
+        return new PendingChanges(signed, Map.of(), Map.of());
     }
 }

@@ -175,8 +175,7 @@ class GuardianTest {
         assertThat(learning.learners()).containsEntry(P, List.of(n(3)));
 
         Clusters caughtUp = new Clusters().live(1, 2, 3).primary(1, 1, Set.of(n(3)), Set.of());
-        Configuration joined = guardian.plan(
-                        state, List.of(P), caughtUp.view(), PendingChanges.learning(learning.learners()))
+        Configuration joined = guardian.plan(state, List.of(P), caughtUp.view(), Clusters.learning(learning.learners()))
                 .configurations()
                 .get(0);
         assertThat(joined).isEqualTo(new Configuration(P, new Ballot(2), n(1), List.of(n(2), n(3))));
@@ -192,7 +191,7 @@ class GuardianTest {
                         .live(1, 2, 3)
                         .primary(1, 1, Set.of(n(3)), Set.of())
                         .view(),
-                PendingChanges.learning(Map.of(P, List.of(n(3)))));
+                Clusters.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }
@@ -203,7 +202,7 @@ class GuardianTest {
                 configured(1, 1, 2),
                 List.of(P),
                 new Clusters().live(1, 2, 4).node(3, NodeLiveness.DEAD).view(),
-                PendingChanges.learning(Map.of(P, List.of(n(3)))));
+                Clusters.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.learners()).containsEntry(P, List.of(n(4)));
     }
 
@@ -213,7 +212,7 @@ class GuardianTest {
                 configured(1, 1, 2),
                 List.of(P),
                 new Clusters().live(1, 3).node(2, NodeLiveness.DEAD).view(),
-                PendingChanges.learning(Map.of(P, List.of(n(3)))));
+                Clusters.learning(Map.of(P, List.of(n(3)))));
         assertThat(plan.configurations().get(0).members()).containsExactly(n(1));
         assertThat(plan.learners()).containsEntry(P, List.of(n(3)));
     }

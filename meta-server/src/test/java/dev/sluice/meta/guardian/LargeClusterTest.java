@@ -159,7 +159,7 @@ class LargeClusterTest {
     private Map<Gpid, List<HostPort>> learners(MetaState state, ClusterView view) {
         Map<Gpid, List<HostPort>> learners = new HashMap<>();
         for (List<Gpid> batch : batches(state, now -> now.members().size() < 3)) {
-            learners.putAll(guardian.plan(state, batch, view, PendingChanges.learning(learners))
+            learners.putAll(guardian.plan(state, batch, view, Clusters.learning(learners))
                     .learners());
         }
         return learners;

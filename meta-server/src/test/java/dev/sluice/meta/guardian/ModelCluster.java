@@ -216,7 +216,7 @@ public final class ModelCluster {
                 state,
                 all,
                 view(),
-                new PendingChanges(PendingChanges.learning(learners).learners(), moves, asked));
+                new PendingChanges(Clusters.learning(learners).learners(), moves, asked));
         if (!plan.configurations().isEmpty()) {
             apply(List.of(new PartitionsConfigured(wallMs, plan.configurations())));
         }

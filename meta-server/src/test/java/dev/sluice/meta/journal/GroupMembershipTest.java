@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.GroupMembership.Member;
@@ -264,7 +266,8 @@ class GroupMembershipTest {
     }
 
     private Opened open(int position, List<RatisOptions.Member> servers, Path journal) {
-        RatisOptions options = new RatisOptions(journal, position, servers, "127.0.0.1", 100, ELECTION_MS);
+        RatisOptions options = new RatisOptions(
+                journal, position, servers, "127.0.0.1", 100, ELECTION_MS, ServerTlsMode.OFF, AccessRules.OFF);
         ImageStore images = new ImageStore(new LocalFileSystem(), journal.resolve("images"));
         Running opened = new Running(journal, new RatisJournal(options, images), new RecordingListener());
         running.add(opened);

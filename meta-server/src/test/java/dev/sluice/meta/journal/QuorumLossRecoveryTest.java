@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.JournalContract.RecordingListener;
@@ -47,7 +49,15 @@ class QuorumLossRecoveryTest {
     }
 
     private RatisOptions options(int member) {
-        return new RatisOptions(directory.resolve("m" + member), member, members, "127.0.0.1", 100, 500);
+        return new RatisOptions(
+                directory.resolve("m" + member),
+                member,
+                members,
+                "127.0.0.1",
+                100,
+                500,
+                ServerTlsMode.OFF,
+                AccessRules.OFF);
     }
 
     private ImageStore images(int member) {

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import java.io.IOException;
@@ -78,8 +80,10 @@ class RatisJournalGroupTest extends JournalGroupContract {
         ImageStore own =
                 new ImageStore(new LocalFileSystem(), journal.resolveSibling(journal.getFileName() + "-images"));
         images.add(own);
-        RatisJournal started =
-                new RatisJournal(new RatisOptions(journal, position, members, "127.0.0.1", 100, ELECTION_MS), own);
+        RatisJournal started = new RatisJournal(
+                new RatisOptions(
+                        journal, position, members, "127.0.0.1", 100, ELECTION_MS, ServerTlsMode.OFF, AccessRules.OFF),
+                own);
         JournalContract.RecordingListener hears = new JournalContract.RecordingListener();
         journals.add(started);
         heard.add(hears);

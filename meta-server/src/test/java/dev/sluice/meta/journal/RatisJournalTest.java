@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.meta.UnusedPorts;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
@@ -37,7 +39,15 @@ class RatisJournalTest extends JournalContract {
     @Override
     RatisJournal open() {
         return new RatisJournal(
-                new RatisOptions(directory.resolve("m0"), 0, List.of(member(34601, 0)), "127.0.0.1", 50, 500),
+                new RatisOptions(
+                        directory.resolve("m0"),
+                        0,
+                        List.of(member(34601, 0)),
+                        "127.0.0.1",
+                        50,
+                        500,
+                        ServerTlsMode.OFF,
+                        AccessRules.OFF),
                 images("m0"));
     }
 
@@ -78,7 +88,8 @@ class RatisJournalTest extends JournalContract {
                         .setIndex(1_000)
                         .build()
                         .toByteArray());
-        RatisOptions options = new RatisOptions(home, 0, List.of(member(34601, 0)), "127.0.0.1", 50, 500);
+        RatisOptions options = new RatisOptions(
+                home, 0, List.of(member(34601, 0)), "127.0.0.1", 50, 500, ServerTlsMode.OFF, AccessRules.OFF);
 
         assertThat(JournalCheck.findDamage(options, images("m0")))
                 .hasValueSatisfying(damage -> assertThat(damage.description()).contains("has index 1000"));
@@ -234,7 +245,16 @@ class RatisJournalTest extends JournalContract {
         List<RecordingListener> heard = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             journals.add(new RatisJournal(
-                    new RatisOptions(directory.resolve("g" + i), i, members, "127.0.0.1", 100, 400), images("g" + i)));
+                    new RatisOptions(
+                            directory.resolve("g" + i),
+                            i,
+                            members,
+                            "127.0.0.1",
+                            100,
+                            400,
+                            ServerTlsMode.OFF,
+                            AccessRules.OFF),
+                    images("g" + i)));
             heard.add(new RecordingListener());
             journals.get(i).start(heard.get(i));
         }

@@ -120,7 +120,8 @@ class StartRefusalsTest {
 
     @Test
     void dryRunReportsDownloadsAndWaitsPerNode() {
-        LoadPlan plan = new LoadPlan(5, 1, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 0);
+        LoadPlan plan =
+                new LoadPlan(5, 1, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 0, null, null);
         PartitionLoad partition = PartitionLoad.of(new Ballot(1), N1, List.of(N1, N2));
         ManifestPin pin = new ManifestPin("digest", 3, 500_000_000, true);
         AppLoad load = AppLoad.start(plan, List.of(partition, partition));

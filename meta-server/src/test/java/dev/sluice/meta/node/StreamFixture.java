@@ -48,7 +48,11 @@ abstract class StreamFixture {
         throw new AssertionError(failure);
     });
     final NodeRegistry registry = new NodeRegistry(
-            time, leader, new NodeOptions(2_000, GRACE_MS, LEADER_LEASE_MS, 500, 10_000, 2), LoadDirectives.NONE);
+            time,
+            leader,
+            new NodeOptions(2_000, GRACE_MS, LEADER_LEASE_MS, 500, 10_000, 2),
+            LoadDirectives.NONE,
+            CheckpointOrders.NONE);
     int livePercentMin;
     long replaceDelayMs = 10_000;
     int plans;

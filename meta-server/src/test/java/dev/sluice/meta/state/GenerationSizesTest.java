@@ -95,7 +95,7 @@ final class GenerationSizesTest {
     private void publish(LoadMode mode, long rows, long rollbackTo, LiveRowCount... live) {
         LoadSource source = new LoadSource("local", "r", "c", "users");
         replay(new LoadRecord.LoadStarted(
-                new LoadPlan(++loadId, 1, source, mode.getValue(), rollbackTo, "full", 2, 0, 0)));
+                new LoadPlan(++loadId, 1, source, mode.getValue(), rollbackTo, "full", 2, 0, 0, null, null)));
         for (LiveRowCount count : live) {
             replay(new LoadRecord.LoadChanged(1, loadId, new LoadChange.LiveRowsCounted(count)));
         }

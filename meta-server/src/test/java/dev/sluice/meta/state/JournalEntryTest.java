@@ -42,8 +42,8 @@ class JournalEntryTest {
             new NodeRecord.NodeRegistered(N1, 77, 1800),
             new PartitionRecord.PartitionsConfigured(
                     1900, List.of(new Configuration(new Gpid(1, 0), new Ballot(1), N1, List.of(N2)))),
-            new LoadRecord.LoadStarted(
-                    new LoadPlan(1, 1, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 1950)),
+            new LoadRecord.LoadStarted(new LoadPlan(
+                    1, 1, new LoadSource("local", "r", "c", "orders"), 0, 0, "full", 2, 0, 1950, null, null)),
             new LoadRecord.LoadChanged(
                     1,
                     1,
@@ -107,7 +107,7 @@ class JournalEntryTest {
                             0))),
             new CheckpointRecord.CheckpointEnded(1001, 5600, 5700, "the store is full", 0, 0),
             new LoadRecord.LoadStarted(new LoadPlan(
-                    5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800)),
+                    5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800, null, null)),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Pausing())),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Downloading())),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.Moved(new AppPhase.Downloaded())),
@@ -136,7 +136,18 @@ class JournalEntryTest {
                             .canceled(6400)),
             new LoadRecord.LoadChanged(1001, 5800, new LoadChange.MinReplicaCountSet(1)),
             new LoadRecord.LoadStarted(
-                    new LoadPlan(9000, 1001, new LoadSource("local", "sets", "c", "users"), 2, 0, "full", 2, 0, 9000),
+                    new LoadPlan(
+                            9000,
+                            1001,
+                            new LoadSource("local", "sets", "c", "users"),
+                            2,
+                            0,
+                            "full",
+                            2,
+                            0,
+                            9000,
+                            null,
+                            null),
                     new LoadOrigin("alice", 9001, 8000, true)),
             new LoadRecord.LoadChanged(
                     1001,
@@ -154,7 +165,8 @@ class JournalEntryTest {
                     2,
                     0,
                     9500,
-                    new PublishConditions(50, true))),
+                    new PublishConditions(50, true),
+                    null)),
             new LoadRecord.LoadChanged(
                     1001, 9500, new LoadChange.HoldChanged(new Hold(9600, new TreeMap<>(Map.of(1001, 9500L)), 9700))),
             new LoadRecord.LoadChanged(
@@ -169,7 +181,8 @@ class JournalEntryTest {
                     2,
                     0,
                     9800,
-                    new PublishConditions(0, false, 9750))),
+                    new PublishConditions(0, false, 9750),
+                    null)),
             new NodeRecord.NodeRackSet(N1, "r1"),
             new NodeRecord.NodeDrainSet(N1, true),
             new NodeRecord.NodeRegistered(N1, 78, 9900),
@@ -186,7 +199,18 @@ class JournalEntryTest {
                     null,
                     List.of("c/users"))),
             new LoadRecord.LoadStarted(
-                    new LoadPlan(9960, 1001, new LoadSource("local", "r", "c", "users"), 2, 0, "full", 2, 0, 9960),
+                    new LoadPlan(
+                            9960,
+                            1001,
+                            new LoadSource("local", "r", "c", "users"),
+                            2,
+                            0,
+                            "full",
+                            2,
+                            0,
+                            9960,
+                            null,
+                            null),
                     new LoadOrigin("alice", 9961, 9000, false, new Export(9000, "rows", 20_000))),
             new LoadRecord.LoadChanged(
                     1001,

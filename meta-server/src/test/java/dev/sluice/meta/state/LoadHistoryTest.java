@@ -202,7 +202,7 @@ final class LoadHistoryTest {
 
     private LoadPlan plan(LoadMode mode, long generation, long at) {
         LoadSource source = new LoadSource(text, text, text, text);
-        return new LoadPlan(++lastId, APP, source, mode.getValue(), generation, "full", 1, 0, at * 1000);
+        return new LoadPlan(++lastId, APP, source, mode.getValue(), generation, "full", 1, 0, at * 1000, null, null);
     }
 
     private void end(BulkLoadStatus result) {

@@ -26,14 +26,7 @@ public final class AppCommands {
     private AppCommands() {}
 
     public static List<Object> all() {
-        return List.of(
-                new Create(),
-                new Drop(),
-                new Recall(),
-                new Rename(),
-                new ListApps(),
-                new ShowApp(),
-                new Use());
+        return List.of(new Create(), new Drop(), new Recall(), new Rename(), new ListApps(), new ShowApp(), new Use());
     }
 
     @Command(

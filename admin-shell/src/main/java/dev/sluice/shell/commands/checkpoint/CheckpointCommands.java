@@ -24,8 +24,7 @@ public final class CheckpointCommands {
     private CheckpointCommands() {}
 
     public static List<Object> all() {
-        return List.of(
-                new Start(), new Query(), new Pause(), new Resume(), new Cancel());
+        return List.of(new Start(), new Query(), new Pause(), new Resume(), new Cancel());
     }
 
     /** Shows the progress of an app checkpoint until it ends or the user interrupts. Throws if the checkpoint failed. */

@@ -18,13 +18,7 @@ public final class PolicyCommands {
     private PolicyCommands() {}
 
     public static List<Object> all() {
-        return List.of(
-                new Add(),
-                new Modify(),
-                new Switch.Off(),
-                new Switch.On(),
-                new Query(),
-                new Ls());
+        return List.of(new Add(), new Modify(), new Switch.Off(), new Switch.On(), new Query(), new Ls());
     }
 
     /** Base class for commands that operate on one policy. */

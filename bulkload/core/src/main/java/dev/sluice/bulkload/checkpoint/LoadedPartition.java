@@ -10,9 +10,9 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetUploader;
-import dev.sluice.bulkload.write.MetadataFileWriter;
 import dev.sluice.bulkload.write.ParentPartition;
 import dev.sluice.bulkload.write.PartitionWriter;
 import java.io.IOException;
@@ -131,7 +131,7 @@ final class LoadedPartition {
 
     /** Downloads the copy and returns its CRC32C. Fails if it differs from the file that was loaded. */
     private int fetch(SstFile copy, SstFileName original, Path local) throws IOException, StoppedException {
-        MessageDigest md5 = MetadataFileWriter.newMd5();
+        MessageDigest md5 = Md5.newDigest();
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[BUFFER_BYTES];
         // Read one extra byte to detect a file that has grown.

@@ -41,73 +41,12 @@ public record LoadOrder(
         boolean isTurn,
         long keepFromMs,
         List<String> allowedSets) {
-    /** An order that is not confined. */
-    public LoadOrder(
-            long loadId,
-            LoadGoal goal,
-            String provider,
-            String partitionPath,
-            String manifestDigest,
-            int mode,
-            long epoch,
-            int partitionCount,
-            String verify,
-            @Nullable HostPort verifier,
-            int priority,
-            boolean isTurn,
-            long keepFromMs) {
-        this(
-                loadId,
-                goal,
-                provider,
-                partitionPath,
-                manifestDigest,
-                mode,
-                epoch,
-                partitionCount,
-                verify,
-                verifier,
-                priority,
-                isTurn,
-                keepFromMs,
-                List.of());
-    }
-    /** An order that keeps no writes. */
-    public LoadOrder(
-            long loadId,
-            LoadGoal goal,
-            String provider,
-            String partitionPath,
-            String manifestDigest,
-            int mode,
-            long epoch,
-            int partitionCount,
-            String verify,
-            @Nullable HostPort verifier,
-            int priority,
-            boolean isTurn) {
-        this(
-                loadId,
-                goal,
-                provider,
-                partitionPath,
-                manifestDigest,
-                mode,
-                epoch,
-                partitionCount,
-                verify,
-                verifier,
-                priority,
-                isTurn,
-                0);
-    }
-
     /** Orders the cleanup of all loads. */
     public static final LoadOrder NOTHING = cleanUp(0);
 
     /** Orders the cleanup of the given load and all earlier loads. */
     public static LoadOrder cleanUp(long loadId) {
-        return new LoadOrder(loadId, LoadGoal.CLEAN_UP, "", "", "", 0, 0, 0, "", null, 0, true);
+        return new LoadOrder(loadId, LoadGoal.CLEAN_UP, "", "", "", 0, 0, 0, "", null, 0, true, 0, List.of());
     }
 
     /** Specializes the order for one replica, which skips the full checks if another member runs them for the group. */

@@ -49,35 +49,6 @@ public record LoadPlan(
     /** Verifies only sizes. */
     static final String VERIFY_SIZE = "size";
 
-    /** Creates a plan that is not confined. */
-    public LoadPlan(
-            long loadId,
-            int appId,
-            LoadSource source,
-            int mode,
-            long rollbackTo,
-            String verify,
-            int minReplicaCount,
-            int priority,
-            long startedAtMs,
-            @Nullable PublishConditions conditions) {
-        this(loadId, appId, source, mode, rollbackTo, verify, minReplicaCount, priority, startedAtMs, conditions, null);
-    }
-
-    /** Creates a plan without conditions. */
-    public LoadPlan(
-            long loadId,
-            int appId,
-            LoadSource source,
-            int mode,
-            long rollbackTo,
-            String verify,
-            int minReplicaCount,
-            int priority,
-            long startedAtMs) {
-        this(loadId, appId, source, mode, rollbackTo, verify, minReplicaCount, priority, startedAtMs, null);
-    }
-
     public PublishConditions conditionsOrNone() {
         return conditions == null ? PublishConditions.NONE : conditions;
     }

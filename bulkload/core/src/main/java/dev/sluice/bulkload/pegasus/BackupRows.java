@@ -5,6 +5,7 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.pegasus.ImportReport.Outcome;
 import dev.sluice.bulkload.pegasus.PegasusBackup.Checkpoint;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -17,7 +18,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -179,7 +179,7 @@ public final class BackupRows implements RowSource {
     }
 
     private void fetch(String path, PegasusBackup.File file) throws IOException {
-        MessageDigest md5 = newMd5();
+        MessageDigest md5 = Md5.newDigest();
         long size = 0;
         try (InputStream in = backup.store().open(path, 0, backup.store().size(path));
                 OutputStream out = Files.newOutputStream(checkpointCopy().resolve(file.name()))) {
@@ -196,14 +196,6 @@ public final class BackupRows implements RowSource {
         if (size != file.size() || !found.equals(file.md5())) {
             throw new IOException(path + ": " + size + " bytes with MD5 " + found + ", but the backup metadata lists "
                     + file.size() + " bytes with " + file.md5());
-        }
-    }
-
-    private static MessageDigest newMd5() {
-        try {
-            return MessageDigest.getInstance("MD5");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("MD5 is not available in this JVM", e);
         }
     }
 

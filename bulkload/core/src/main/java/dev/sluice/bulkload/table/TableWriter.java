@@ -27,14 +27,11 @@ public final class TableWriter {
     private long valueBytes;
 
     /**
+     * Creates a writer that leaves compression and output to the helpers, if there are any. They must not be busy with writers.
+     *
      * @param out the caller closes it
      * @param blockBytes approximate uncompressed block size; a long last row can exceed it
      */
-    public TableWriter(OutputStream out, Codec codec, int blockBytes) {
-        this(out, codec, blockBytes, null);
-    }
-
-    /** Creates a writer that leaves compression and output to the helpers, if there are any. They must not be busy with writers. */
     public TableWriter(OutputStream out, Codec codec, int blockBytes, @Nullable Executor helpers) {
         this.out = new BlockOutput(out);
         this.pipeline = helpers == null ? null : new BlockPipeline(this.out, index, codec, helpers);

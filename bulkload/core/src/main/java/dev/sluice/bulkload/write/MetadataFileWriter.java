@@ -3,10 +3,9 @@ package dev.sluice.bulkload.write;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.verify.Md5;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +46,7 @@ public final class MetadataFileWriter {
     }
 
     void putSidecar(String path, byte[] content) throws IOException {
-        putSidecar(path, HexFormat.of().formatHex(newMd5().digest(content)), content.length);
+        putSidecar(path, HexFormat.of().formatHex(Md5.newDigest().digest(content)), content.length);
     }
 
     void putSidecar(String path, String md5, long size) throws IOException {
@@ -83,13 +82,5 @@ public final class MetadataFileWriter {
     static String sidecar(String path) {
         int slash = path.lastIndexOf('/');
         return path.substring(0, slash + 1) + "." + path.substring(slash + 1) + SIDECAR_SUFFIX;
-    }
-
-    public static MessageDigest newMd5() {
-        try {
-            return MessageDigest.getInstance("MD5");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("MD5 is not available in this JVM", e);
-        }
     }
 }

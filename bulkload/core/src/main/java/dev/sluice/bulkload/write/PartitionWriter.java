@@ -6,6 +6,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
+import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class PartitionWriter {
         private final int partitionIndex;
         private final SstWriter writer;
         private final List<SstFile> files = new ArrayList<>();
-        private final MessageDigest md5 = MetadataFileWriter.newMd5();
+        private final MessageDigest md5 = Md5.newDigest();
         private final CRC32C crc = new CRC32C();
         private long rows;
         private long deletes;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LoadGoal;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +28,20 @@ final class LoadOrderTest {
             String verify, @Nullable String verifier, String verifyHere, boolean isCheckedInFull) {
         HostPort named = verifier == null ? null : new HostPort(verifier, 1);
         LoadOrder order = new LoadOrder(
-                5, LoadGoal.DOWNLOAD, "p", "0", "3", LoadMode.MERGE.getValue(), 0, 1, verify, named, 0, true);
+                5,
+                LoadGoal.DOWNLOAD,
+                "p",
+                "0",
+                "3",
+                LoadMode.MERGE.getValue(),
+                0,
+                1,
+                verify,
+                named,
+                0,
+                true,
+                0,
+                List.of());
 
         LoadOrder own = order.forMember(SELF);
 

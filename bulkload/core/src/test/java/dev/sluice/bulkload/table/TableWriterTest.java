@@ -117,7 +117,7 @@ class TableWriterTest {
     @ParameterizedTest
     @CsvSource({"02, 02", "02, 01", "0200, 02", "80, 7f", "02, 01ff", "'', ''"})
     void aKeyThatIsNotGreaterIsRefused(String first, String second) throws Exception {
-        TableWriter writer = new TableWriter(OutputStream.nullOutputStream(), Codec.NONE, BLOCK_BYTES);
+        TableWriter writer = new TableWriter(OutputStream.nullOutputStream(), Codec.NONE, BLOCK_BYTES, null);
         writer.add(HexFormat.of().parseHex(first), new byte[0]);
 
         assertThatThrownBy(() -> writer.add(HexFormat.of().parseHex(second), new byte[0]))

@@ -48,7 +48,7 @@ final class Tables {
 
     static Path write(Path file, Map<byte[], byte[]> rows, Codec codec, int blockBytes) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
-            TableWriter writer = new TableWriter(out, codec, blockBytes);
+            TableWriter writer = new TableWriter(out, codec, blockBytes, null);
             for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
                 writer.add(row.getKey(), row.getValue());
             }

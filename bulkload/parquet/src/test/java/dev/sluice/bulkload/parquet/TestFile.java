@@ -7,6 +7,7 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.PageMemory;
+import dev.sluice.bulkload.build.ReadAhead;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
@@ -196,7 +197,8 @@ final class TestFile {
         ExecutorService workers = Executors.newFixedThreadPool(2);
         try {
             PageMemory memory = new PageMemory(pageBytes);
-            BlockReading reading = new BlockReading(workers, 2, sliceBytes, 8, rowBytesMax, 1_800_000_000_000L, memory);
+            BlockReading reading = new BlockReading(
+                    workers, 2, sliceBytes, 8, rowBytesMax, 1_800_000_000_000L, memory, new ReadAhead(0));
             List<String> expected =
                     Transcript.of(open(input, columns), reading, false).events();
             Transcript batches = Transcript.of(open(input, columns), reading, true);

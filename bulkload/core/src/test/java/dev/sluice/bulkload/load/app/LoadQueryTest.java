@@ -40,7 +40,7 @@ class LoadQueryTest {
     }
 
     private static QueryBulkLoadResponse query(PartitionLoad partition, Map<HostPort, MemberReport> heard) {
-        LoadPlan plan = new LoadPlan(5, 1, new LoadSource("local", "r", "c", "a"), 0, 0, "full", 2, 0, 0);
+        LoadPlan plan = new LoadPlan(5, 1, new LoadSource("local", "r", "c", "a"), 0, 0, "full", 2, 0, 0, null, null);
         LoadReports reports = new LoadReports(5);
         reports.recordGroupReport(0, BALLOT, 5, heard);
         return new LoadQuery("users", 3, live -> true, gpid -> true, gpid -> Map.of())

@@ -195,7 +195,20 @@ class ReasonsTest {
 
     private static LoadOrder order(LoadGoal goal, boolean fullChecks) {
         return new LoadOrder(
-                5, goal, "local", "r/c/a/0", "digest", 0, 0, 1, fullChecks ? "full" : "size", null, 0, true);
+                5,
+                goal,
+                "local",
+                "r/c/a/0",
+                "digest",
+                0,
+                0,
+                1,
+                fullChecks ? "full" : "size",
+                null,
+                0,
+                true,
+                0,
+                List.of());
     }
 
     private static AppLoad downloading() {
@@ -211,7 +224,7 @@ class ReasonsTest {
     }
 
     private static AppLoad load(AppPhase phase, PartitionLoad... partitions) {
-        LoadPlan plan = new LoadPlan(5, 1, new LoadSource("local", "r", "c", "a"), 0, 0, "full", 2, 0, 0);
+        LoadPlan plan = new LoadPlan(5, 1, new LoadSource("local", "r", "c", "a"), 0, 0, "full", 2, 0, 0, null, null);
         return new AppLoad(plan, phase, List.of(partitions));
     }
 

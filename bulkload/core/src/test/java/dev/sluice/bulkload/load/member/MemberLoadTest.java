@@ -9,6 +9,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LoadGoal;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** How a replica's role and log affect the execution of an order. */
@@ -84,7 +85,20 @@ class MemberLoadTest {
     @Test
     void aRollbackOnlyChecksForItsGeneration() {
         LoadOrder rollback = new LoadOrder(
-                5, LoadGoal.DOWNLOAD, "", "", "3", LoadMode.ROLLBACK.getValue(), 0, 1, "full", null, 0, true);
+                5,
+                LoadGoal.DOWNLOAD,
+                "",
+                "",
+                "3",
+                LoadMode.ROLLBACK.getValue(),
+                0,
+                1,
+                "full",
+                null,
+                0,
+                true,
+                0,
+                List.of());
         MemberLoadOutcome begun = MemberLoad.begin(MemberState.idle(), replica).onOrder(rollback, replica);
         assertThat(begun.effects()).containsExactly(new MemberEffect.CheckGeneration(rollback, 1));
         MemberLoadOutcome found = begun.next().onWork(state -> state.onVerified(1));

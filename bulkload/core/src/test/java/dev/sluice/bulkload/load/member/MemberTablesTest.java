@@ -9,6 +9,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LoadGoal;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -56,7 +57,8 @@ class MemberTablesTest {
         events.put("order 6 PAUSE", state -> state.onOrder(order(6, LoadGoal.PAUSE, false)));
         events.put(
                 "order 5 CLEAN_UP, was published",
-                state -> state.onOrder(new LoadOrder(5, LoadGoal.CLEAN_UP, "", "", "", 0, 7, 0, "", null, 0, true)));
+                state -> state.onOrder(
+                        new LoadOrder(5, LoadGoal.CLEAN_UP, "", "", "", 0, 7, 0, "", null, 0, true, 0, List.of())));
         events.put("order 6 rollback", state -> state.onOrder(rollback(6)));
         events.put("order 5 rollback", state -> state.onOrder(rollback(5)));
         events.put("order NOTHING", state -> state.onOrder(LoadOrder.NOTHING));
@@ -88,7 +90,7 @@ class MemberTablesTest {
 
     private static LoadOrder rollback(long loadId) {
         int mode = LoadMode.ROLLBACK.getValue();
-        return new LoadOrder(loadId, LoadGoal.DOWNLOAD, "", "", "3", mode, 0, 1, "size", null, 0, true);
+        return new LoadOrder(loadId, LoadGoal.DOWNLOAD, "", "", "3", mode, 0, 1, "size", null, 0, true, 0, List.of());
     }
 
     private static LoadOrder order(long loadId, LoadGoal goal, boolean fullChecks) {
@@ -106,7 +108,9 @@ class MemberTablesTest {
                         fullChecks ? "full" : "size",
                         null,
                         0,
-                        true);
+                        true,
+                        0,
+                        List.of());
     }
 
     private static String text(MemberState load) {

@@ -63,7 +63,20 @@ class StagingRulesTest {
 
     private static LoadOrder order(LoadMode mode, String checks, @Nullable HostPort verifier) {
         return new LoadOrder(
-                5, LoadGoal.DOWNLOAD, "local", "r/c/a/0", "digest", mode.getValue(), 0, 1, checks, verifier, 0, true);
+                5,
+                LoadGoal.DOWNLOAD,
+                "local",
+                "r/c/a/0",
+                "digest",
+                mode.getValue(),
+                0,
+                1,
+                checks,
+                verifier,
+                0,
+                true,
+                0,
+                List.of());
     }
 
     private static Manifest manifest(int files, boolean marks) {

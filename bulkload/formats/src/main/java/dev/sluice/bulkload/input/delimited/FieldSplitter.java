@@ -38,7 +38,9 @@ final class FieldSplitter {
 
     private int constantBytes;
     private int decodedBytes;
+    /** The index after the record, without its line end. */
     private int recordEnd;
+
     private int innerLines;
 
     /** @param constants fields that follow those of every record */
@@ -80,11 +82,6 @@ final class FieldSplitter {
     /** The index at which the text holds the field verbatim; -1 if it does not. */
     int origin(int field) {
         return isDecoded[field] ? origins[field] : starts[field];
-    }
-
-    /** The index after the record, without its line end. */
-    int recordEnd() {
-        return recordEnd;
     }
 
     int lines() {

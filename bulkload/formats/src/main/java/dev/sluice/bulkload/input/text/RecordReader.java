@@ -285,14 +285,6 @@ public final class RecordReader implements AutoCloseable {
         return line;
     }
 
-    long bytesRead() {
-        return in.bytesRead();
-    }
-
-    long bytesTotal() {
-        return in.bytesTotal();
-    }
-
     @Override
     public void close() throws IOException {
         in.close();
