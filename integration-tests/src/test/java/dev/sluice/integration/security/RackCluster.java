@@ -30,27 +30,6 @@ final class RackCluster implements AutoCloseable {
     private static final String SHARED_NAME = "cluster.sluice.test";
 
     private static final String BEHIND_NAT = "127.0.0.99";
-    private static final String CONFIGURATION = """
-            [apps.%s]
-            host = %s
-            listen_host = %s
-            ports = %d
-            [meta_server]
-            server_list = %s
-            %s
-            [block_service.objects]
-            type = s3_service
-            args = %s
-            [security]
-            tls = required
-            tls_certificate = %s
-            tls_key = %s
-            tls_trusted = %s
-            enable_acl = true
-            mandatory_auth = true
-            super_users = root
-            observers = root
-            """;
 
     private final Path directory;
     private final S3Server s3;
@@ -134,7 +113,27 @@ final class RackCluster implements AutoCloseable {
                 directory.resolve(server.host() + ".ini"),
                 String.format(
                         Locale.ROOT,
-                        CONFIGURATION,
+                        """
+            [apps.%s]
+            host = %s
+            listen_host = %s
+            ports = %d
+            [meta_server]
+            server_list = %s
+            %s
+            [block_service.objects]
+            type = s3_service
+            args = %s
+            [security]
+            tls = required
+            tls_certificate = %s
+            tls_key = %s
+            tls_trusted = %s
+            enable_acl = true
+            mandatory_auth = true
+            super_users = root
+            observers = root
+            """,
                         server.kind(),
                         server.host(),
                         server.equals(behindNat()) ? BEHIND_NAT : "",
