@@ -112,6 +112,7 @@ class AsyncAdminClientTest {
                         admin -> admin.forecastBulkLoad(
                                 SOURCE, LoadConditions.none().withSizeGuard())),
                 new Call("publishBulkLoad", admin -> admin.publishBulkLoad(List.of("orders"))),
+                new Call("publishBulkLoadById", admin -> admin.publishBulkLoadById(Map.of("orders", 1L))),
                 new Call("loadHistory", admin -> admin.loadHistory("orders")),
                 new Call("rollbackBulkLoad", admin -> admin.rollbackBulkLoad("orders", 0)),
                 new Call("rollbackBulkLoadKeepingWrites", admin -> admin.rollbackBulkLoadKeepingWrites("orders", 0)),
