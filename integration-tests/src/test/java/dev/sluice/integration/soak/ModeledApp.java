@@ -18,12 +18,12 @@ import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.demo.ReplicaDigests;
+import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -39,17 +39,12 @@ final class ModeledApp {
 
     private final AgingCluster cluster;
     private final AppInfo info;
-    private final Map<String, Value> rows = new TreeMap<>();
-    /** A load of mode {@code behind} does not bring these keys back. */
-    private final Set<String> deleted = new HashSet<>();
+    /** Its time is the day. */
+    private final NewerDataOracle<Value> oracle = new NewerDataOracle<>();
 
-    /** The last client write of each key. */
-    private final Map<String, Write> writes = new TreeMap<>();
-    /** The rows after a rollback that keeps writes, if it directly follows a replace. */
-    private final Map<String, Value> afterRollback = new TreeMap<>();
-
-    /** @param value null for a delete */
-    private record Write(int day, @Nullable Value value) {}
+    private long replaces;
+    private long generation;
+    private long previousGeneration;
 
     /** @param lastDay the row expires after this day */
     record Value(String text, int lastDay) {
@@ -68,7 +63,7 @@ final class ModeledApp {
     ModeledApp(AgingCluster cluster, String name, Map<String, Value> rows) {
         this.cluster = cluster;
         this.info = cluster.admin().app(name);
-        this.rows.putAll(rows);
+        oracle.merge(rows, NewerDataOracle.NO_TIME);
     }
 
     static ModeledApp create(AgingCluster cluster, String name, int partitions, Map<String, String> envs) {
@@ -90,8 +85,17 @@ final class ModeledApp {
 
     /** A copy of the rows that are live today. */
     Map<String, Value> expected() {
-        rows.values().removeIf(value -> value.lastDay() < cluster.clock().day());
-        return new TreeMap<>(rows);
+        Map<String, Value> rows = new TreeMap<>();
+        oracle.states().forEach((key, value) -> {
+            if (value != null && !hasExpired(value)) {
+                rows.put(key, value);
+            }
+        });
+        return rows;
+    }
+
+    private boolean hasExpired(Value value) {
+        return value.lastDay() < cluster.clock().day();
     }
 
     /** Writes and deletes concurrently, so no key may be in both. */
@@ -103,37 +107,14 @@ final class ModeledApp {
         deletes.forEach(key -> replies.add(table.remove(key.getBytes(UTF_8), SORT_KEY)));
         replies.forEach(CompletableFuture::join);
         int day = cluster.clock().day();
-        puts.forEach((key, value) -> apply(key, new Write(day, value)));
-        deletes.forEach(key -> apply(key, new Write(day, null)));
-    }
-
-    private void apply(String key, Write write) {
-        writes.put(key, write);
-        Value value = write.value();
-        if (value == null) {
-            rows.remove(key);
-            afterRollback.remove(key);
-            deleted.add(key);
-        } else {
-            rows.put(key, value);
-            afterRollback.put(key, value);
-            deleted.remove(key);
-        }
-    }
-
-    /** Changes only the map: the writes of that day and later win over the last load. */
-    void expectWritesSince(int day) {
-        Map.copyOf(writes).forEach((key, write) -> {
-            if (write.day() >= day) {
-                apply(key, write);
-            }
-        });
+        puts.forEach((key, value) -> oracle.write(key, value, day));
+        deletes.forEach(key -> oracle.write(key, null, day));
     }
 
     /** Changes only the map: the last load, a replace, is rolled back with {@code --keep-writes}. */
     void expectRollback() {
-        rows.clear();
-        rows.putAll(afterRollback);
+        oracle.rollBack(previousGeneration, true);
+        generation = previousGeneration;
     }
 
     /** Call {@link #awaitLoad} before the next operation on this app. */
@@ -150,26 +131,22 @@ final class ModeledApp {
                         options)
                 .build(source(loaded), new StopSignal(), progress -> {});
         cluster.admin().startBulkLoad(new LoadSource(name(), "daily", "local_service", root.toString(), mode));
-        expectLoad(mode, loaded, Set.of());
+        expectLoad(mode, loaded, Set.of(), NewerDataOracle.NO_TIME);
     }
 
-    /** Changes only the map. */
-    void expectLoad(LoadMode mode, Map<String, Value> loaded, Set<String> deletes) {
-        Set<String> existing = expected().keySet();
+    /** Changes only the map. The load keeps the writes of {@code firstKeptDay} and later. */
+    void expectLoad(LoadMode mode, Map<String, Value> loaded, Set<String> deletes, long firstKeptDay) {
+        Map<String, @Nullable Value> set = new TreeMap<>(loaded);
+        deletes.forEach(key -> set.put(key, null));
         if (mode == LoadMode.REPLACE) {
-            afterRollback.clear();
-            afterRollback.putAll(rows);
-            rows.clear();
-            deleted.clear();
+            previousGeneration = generation;
+            generation = ++replaces;
+            oracle.replace(generation, set, firstKeptDay);
+        } else if (mode == LoadMode.BEHIND) {
+            oracle.mergeBehind(set, this::hasExpired);
+        } else {
+            oracle.merge(set, firstKeptDay);
         }
-        loaded.forEach((key, value) -> {
-            if (mode != LoadMode.BEHIND || !(existing.contains(key) || deleted.contains(key))) {
-                rows.put(key, value);
-                deleted.remove(key);
-            }
-        });
-        rows.keySet().removeAll(deletes);
-        deleted.addAll(deletes);
     }
 
     void awaitLoad() {

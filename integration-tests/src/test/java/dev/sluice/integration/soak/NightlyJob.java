@@ -194,7 +194,7 @@ final class NightlyJob {
                     .forEach(row -> rows.put(row.getKey(), row.getValue()));
             String output =
                     commands.load(arguments(new Changes(rows, Set.of()))).join().exits(EXIT_TOO_SMALL);
-            assertThat(output).contains(rows.size() + " rows", export.puts().size() + " rows");
+            assertThat(output).contains("the size guard rejected the file set", "rows that were loaded into the app");
             history.add(0, new Outcome(mode, BulkLoadStatus.BLS_FAILED, 0));
             app.assertRows(app.table(), app.expected());
         }
@@ -231,10 +231,10 @@ final class NightlyJob {
                 return;
             }
             if (has(Trait.HOLD)) {
-                await(commands.shell("publish_bulk_load -a " + app.name()), has(Trait.AS_OF));
+                String publish = "publish_bulk_load -a " + app.name() + " --load-id " + newestLoadId();
+                await(commands.shell(publish), has(Trait.AS_OF));
             }
-            app.expectLoad(mode, export.puts(), export.deletes());
-            app.expectWritesSince(firstKeptDay);
+            app.expectLoad(mode, export.puts(), export.deletes(), firstKeptDay);
             history.add(
                     0,
                     new Outcome(mode, BulkLoadStatus.BLS_SUCCEED, export.puts().size()));

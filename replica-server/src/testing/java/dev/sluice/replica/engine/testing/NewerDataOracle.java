@@ -39,12 +39,14 @@ public final class NewerDataOracle<V> {
         private final Map<String, Change<V>> visible = new TreeMap<>();
         /** The last client write of each key, unless it was hidden. A merge may have overwritten it. */
         private final Map<String, Write<V>> written = new HashMap<>();
-        /** The changes that it shows, or that it has overwritten or replaced. */
+        /** The writes and merged rows that it shows, or that it has overwritten or replaced. */
         private final Set<Change<V>> received = new HashSet<>();
 
         private void apply(Change<V> change) {
             visible.put(change.key(), change);
-            received.add(change);
+            if (change.origin() != Origin.REPLACE) {
+                received.add(change);
+            }
         }
     }
 
