@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers keep their data in a locale with its own digits, and with a default charset that is not UTF-8. */
@@ -27,7 +28,7 @@ final class LocaleTest {
     private static final int ROWS = 200;
     private static final char ARABIC_ZERO = '\u0660';
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     @Test
@@ -53,7 +54,6 @@ final class LocaleTest {
             for (int server = 0; server < REPLICAS; server++) {
                 processes.startReplicaServer(server);
             }
-            cluster.awaitHealthy();
             cluster.awaitEqualReplicas();
 
             for (int row = 0; row < ROWS; row++) {
