@@ -47,10 +47,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.thrift.TBase;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a complete meta server over sockets, with fake replica servers that only register and listen. */
+@Tag("long")
 class MetaServerTest {
     @TempDir
     private Path directory;

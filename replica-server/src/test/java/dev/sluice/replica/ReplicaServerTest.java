@@ -52,11 +52,13 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replica servers over the network, with a scripted meta leader. */
+@Tag("long")
 class ReplicaServerTest {
     private static final Gpid GPID = new Gpid(1, 0);
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -8,12 +8,14 @@ import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.Configuration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks every combination of the status of four nodes, the membership, a failed replica, a lost disk and a learner. The partition must
  * become healthy if a usable member is left, or otherwise report what it waits for, and then remain stable.
  */
+@Tag("long")
 class GuardianModelTest {
     private static final Gpid P = new Gpid(1, 0);
     private static final int NODES = 4;

@@ -25,9 +25,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the leader's planners for 1,000 servers in 20 racks with 100,000 partitions. */
+@Tag("long")
 class LargeClusterTest {
     private static final int SERVERS = 1_000;
     private static final int RACKS = 20;

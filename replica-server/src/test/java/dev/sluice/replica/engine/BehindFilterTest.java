@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
 /** B.20 on the real engine, with enough rows to span many blocks, files and levels. */
+@Tag("long")
 final class BehindFilterTest {
     private static final int KEYS = 40_000;
     private static final long TIME_MS = 1_700_000_000_000L;

@@ -37,11 +37,13 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("long")
 class FileSetResharderTest {
     private static final long NOW_WALL_MS = 1_800_000_000_000L;
     private static final FileSetLocation OLD = new FileSetLocation("old", "c", "app");

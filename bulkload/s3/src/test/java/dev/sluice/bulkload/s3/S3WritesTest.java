@@ -32,12 +32,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests every kind of write against a mock of a bucket with Object Lock, whose ETags are not MD5 digests. */
+@Tag("long")
 class S3WritesTest {
     private static final int PART_BYTES = S3Settings.PART_BYTES_MIN;
     private static final String SSE = "x-amz-server-side-encryption";

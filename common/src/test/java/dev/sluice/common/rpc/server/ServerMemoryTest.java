@@ -45,9 +45,11 @@ import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory that a server holds for requests and replies is bounded, and all of it is released again. */
+@Tag("long")
 class ServerMemoryTest {
     private static final int MIB = 1 << 20;
     private static final RequestHeader HEADER = RequestHeader.toPartition(new Gpid(1, 0), 60_000, 0);
