@@ -96,7 +96,7 @@ final class DailyRun {
         return app.load(app.now()).bytes();
     }
 
-    /** Returns each round's longest write pause with the newer writes and without. Only the as-of time differs. */
+    /** Returns each round's longest write pause with the newer writes and without. */
     List<Pair> pauses(Cluster cluster) throws IOException, StoppedException {
         return Objects.requireNonNull(
                 pauses(cluster, List.of(PauseMode.REPLACE)).get(PauseMode.REPLACE));
@@ -105,36 +105,29 @@ final class DailyRun {
     Map<PauseMode, List<Pair>> pauses(Cluster cluster, List<PauseMode> modes) throws IOException, StoppedException {
         DailyApp app = app(cluster, "pause", plan.rows, plan.newerWrites);
         app.build(0, DailyRun::runInProcess);
-        DailyApp.AsOf beforeWrites = app.now();
-        progress.accept("pause: writing " + plan.newerWrites + " rows");
-        app.write(plan.newerWrites);
-        // Not measured: flushes those writes, so that neither side has to.
-        app.load(app.now());
         Map<PauseMode, List<Pair>> pauses = new EnumMap<>(PauseMode.class);
         for (PauseMode mode : modes) {
             pauses.put(
-                    mode,
-                    rounds(
-                            "pause of " + mode,
-                            () -> pauseMs(app, mode, beforeWrites),
-                            () -> pauseMs(app, mode, app.now())));
+                    mode, rounds("pause of " + mode, () -> pauseMs(app, mode, true), () -> pauseMs(app, mode, false)));
         }
         return pauses;
     }
 
-    /** A merge and a rollback start from a generation that lacks the newer writes, so that they have to add them. */
-    private static double pauseMs(DailyApp app, PauseMode mode, DailyApp.AsOf asOf)
-            throws IOException, StoppedException {
-        if (mode == PauseMode.REPLACE) {
-            return app.load(asOf).pauseMs();
+    /** Each turn writes the rows again, because a write that a load has overwritten is never kept. */
+    private double pauseMs(DailyApp app, PauseMode mode, boolean hasNewerWrites) throws IOException, StoppedException {
+        DailyApp.AsOf asOf = app.now();
+        if (mode == PauseMode.ROLLBACK) {
+            app.load(asOf);
+            long generation = app.currentGeneration();
+            app.load(asOf);
+            app.write(hasNewerWrites ? plan.newerWrites : 0);
+            return app.rollBack(generation, asOf).pauseMs();
         }
-        app.load(app.now());
-        if (mode == PauseMode.MERGE) {
-            return app.load(LoadMode.MERGE, asOf).pauseMs();
-        }
-        long generation = app.currentGeneration();
+        app.write(hasNewerWrites ? plan.newerWrites : 0);
+        // Not measured: flushes those writes, so that neither side has to.
         app.load(asOf);
-        return app.rollBack(generation, asOf).pauseMs();
+        return app.load(mode == PauseMode.MERGE ? LoadMode.MERGE : LoadMode.REPLACE, asOf)
+                .pauseMs();
     }
 
     /** Returns each round's writes per second with a write history and without. */
