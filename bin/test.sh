@@ -132,7 +132,7 @@ summarize_tests() {
     }' <<<"$results"
 }
 
-# Maven loads the checkers anew for each compilation, so the optimizing compiler would keep a core busy without gain.
+# Maven loads the checkers anew for each compilation, so the C2 JIT compiler would use a core without making the build faster.
 compiling_jvm='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC'
 # Without the second option, two modules that download the same artifact share a partial file.
 parallel_modules=(-T1C -Daether.connector.resumeDownloads=false)
