@@ -29,6 +29,18 @@ prepare_clocks() {
   command -v faketime >/dev/null 2>&1 || say "tests with stepped clocks will not run: they need faketime on PATH"
 }
 
+# The tests of disk faults compile a small library, which they preload into real servers.
+prepare_compiler() {
+  if ! has_compiler && can_install; then
+    (install_first_of gcc && install_first_of libc6-dev) || true
+  fi
+  has_compiler || say "tests with faulty disks will not run: they need gcc and the C library's headers"
+}
+
+has_compiler() {
+  gcc -E -x c - <<<'#include <dlfcn.h>' >/dev/null 2>&1
+}
+
 # One test compares the Parquet reader and writer with pyarrow.
 prepare_pyarrow() {
   local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/pyarrow
@@ -169,6 +181,7 @@ run_checked_tests() {
     prepare_machines
     prepare_browser
     prepare_clocks
+    prepare_compiler
     prepare_pyarrow
     prepare_promtool
   fi

@@ -1,0 +1,121 @@
+package dev.sluice.integration.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.dist.onebox.OneboxProcesses;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Makes directories of server processes hang, slow down, fail or look full, at run time. It preloads {@code faulty_disks.c} into the
+ * processes that start with {@link #commandPrefix}. Name directories by paths without symbolic links.
+ */
+public final class FaultyDisks {
+    private static final String SOURCE = "faulty_disks.c";
+
+    private final Path library;
+    private final Path control;
+    private final Map<Fault, Long> faults = new LinkedHashMap<>();
+
+    private record Fault(char kind, Path directory) {}
+
+    /** Compiles the library into the directory. Without gcc the calling test is skipped, except in CI, where it fails. */
+    public FaultyDisks(Path directory) throws IOException, InterruptedException {
+        boolean isInstalled = Stream.of(System.getenv("PATH").split(File.pathSeparator))
+                .anyMatch(each -> Files.isExecutable(Path.of(each, "gcc")));
+        assumeTrue(
+                (isInstalled && System.getProperty("os.name").equals("Linux")) || "true".equals(System.getenv("CI")),
+                "needs Linux and gcc: apt-get install gcc libc6-dev");
+        Path source = Files.createDirectories(directory).toAbsolutePath().resolve(SOURCE);
+        library = source.resolveSibling("faulty_disks.so");
+        control = source.resolveSibling("disk-faults.txt");
+        try (InputStream text = Objects.requireNonNull(FaultyDisks.class.getResourceAsStream(SOURCE))) {
+            Files.copy(text, source, StandardCopyOption.REPLACE_EXISTING);
+        }
+        Process gcc = new ProcessBuilder(
+                        "gcc",
+                        "-shared",
+                        "-fPIC",
+                        "-U_FORTIFY_SOURCE",
+                        "-o",
+                        library.toString(),
+                        source.toString(),
+                        "-ldl")
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(gcc.getInputStream().readAllBytes(), UTF_8);
+        assertThat(gcc.waitFor()).as(output).isZero();
+        publish();
+    }
+
+    /** The words before a server's command; {@link OneboxProcesses} takes them as the server's machine. */
+    public List<String> commandPrefix() {
+        return List.of("env", "LD_PRELOAD=" + library, "SLUICE_DISK_FAULTS=" + control);
+    }
+
+    /** Blocks reads, writes, opens and statvfs until {@link #heal}. The blocked calls then complete. */
+    public void hang(Path directory) {
+        set('H', directory, 0);
+    }
+
+    /** Like {@link #hang}, but reads succeed, as they do from the page cache. */
+    public void hangWrites(Path directory) {
+        set('W', directory, 0);
+    }
+
+    /** Delays each write and fsync. */
+    public void delay(Path directory, Duration delay) {
+        set('D', directory, delay.toMillis());
+    }
+
+    /** Fails writes, fsyncs and changes of directories with EIO. */
+    public void fail(Path directory) {
+        set('E', directory, 0);
+    }
+
+    /** Makes statvfs report these constant sizes. Writes still succeed. */
+    public void fakeSpace(Path directory, long freeBytes, long capacityBytes) {
+        faults.put(new Fault('C', directory.toAbsolutePath()), capacityBytes);
+        set('F', directory, freeBytes);
+    }
+
+    /** Ends all faults that were set for this directory. */
+    public void heal(Path directory) {
+        faults.keySet().removeIf(fault -> fault.directory().equals(directory.toAbsolutePath()));
+        publish();
+    }
+
+    public void healAll() {
+        faults.clear();
+        publish();
+    }
+
+    private void set(char kind, Path directory, long value) {
+        faults.put(new Fault(kind, directory.toAbsolutePath()), value);
+        publish();
+    }
+
+    private void publish() {
+        StringBuilder lines = new StringBuilder();
+        faults.forEach((fault, value) -> lines.append(fault.kind() + " " + value + " " + fault.directory() + "/\n"));
+        try {
+            Path next = Files.writeString(control.resolveSibling("disk-faults.tmp"), lines);
+            Files.move(next, control, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write " + control, e);
+        }
+    }
+}
