@@ -380,6 +380,8 @@ struct ClusterInfoResponse {
     1: base.WireErrorCode err = {};
     2: list<string> keys = [];
     3: list<string> values = [];
+    // Sluice extensions.
+    1001: optional string clusterId;
 }
 
 struct MetaControlRequest {

@@ -1,16 +1,22 @@
 package dev.sluice.client;
 
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
 /** Sends the requests of one table to its partitions with the right retry policy, and checks the status of replies. */
 final class Calls {
+    /** The error of a call that is bound to an app which has lost the name. */
+    static final ErrorCode NAME_MOVED = ErrorCode.ERR_VERSION_OUTDATED;
+
+    private static final int RESTARTS_MAX = 3;
     private static final int FOREVER = 0;
     /** How long a one-way request may wait to be sent. */
     private static final int TELL_TIMEOUT_MS = 100;
@@ -43,7 +49,40 @@ final class Calls {
     }
 
     CompletableFuture<Routing.Snapshot> routing() {
-        return context.routing().current();
+        return context.routing().current(context.options().timeoutMs());
+    }
+
+    /** For work that is handed out, and therefore cannot start over if the cached app has lost the name. */
+    CompletableFuture<Routing.Snapshot> confirmedRouting() {
+        return context.routing().confirmed(context.options().timeoutMs());
+    }
+
+    CompletableFuture<Integer> partitionCount() {
+        return routing().thenApply(context.routing()::reportPartitionCount);
+    }
+
+    void requireReportedPartitionCount(Routing.Snapshot snapshot) {
+        context.routing().requireReportedPartitionCount(snapshot);
+    }
+
+    /** Returns calls that fail with {@link #NAME_MOVED} instead of following the name to another app. */
+    Calls boundTo(Routing.Snapshot snapshot) {
+        return new Calls(table, context.boundTo(snapshot.appId()));
+    }
+
+    /** Runs an operation of several requests with calls that are bound to one app. It starts over if the name moves meanwhile. */
+    <T> CompletableFuture<T> onOneApp(BiFunction<Calls, Routing.Snapshot, CompletableFuture<T>> operation) {
+        return onOneApp(operation, RESTARTS_MAX);
+    }
+
+    private <T> CompletableFuture<T> onOneApp(
+            BiFunction<Calls, Routing.Snapshot, CompletableFuture<T>> operation, int restartsLeft) {
+        return RoutingWait.start(context)
+                .thenCompose(snapshot -> operation.apply(boundTo(snapshot), snapshot))
+                .exceptionallyCompose(failure ->
+                        restartsLeft > 0 && ClientException.of(failure).error() == NAME_MOVED
+                                ? onOneApp(operation, restartsLeft - 1)
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /** Sends a read, which is always safe to retry. */
@@ -67,19 +106,18 @@ final class Calls {
         return new PartitionCall<>(context, code, request, target, false, what).start();
     }
 
-    /** Sends a one-way request to the partition's last known primary. */
+    /** Sends a one-way request to the partition's last known primary, if the app that these calls are bound to still has the name. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void sendOneWay(Rpc<Q, R> code, Q request, PartitionTarget target) {
-        FutureCallbacks.run(routing(), (snapshot, failure) -> {
-            if (snapshot == null) {
-                return;
-            }
-            Routing.Place place = snapshot.place(target.partitionIn(snapshot));
-            HostPort primary = place.primary().orElse(null);
-            if (primary != null) {
-                RequestHeader header = RequestHeader.toPartition(place.gpid(), TELL_TIMEOUT_MS, target.hash());
-                FutureCallbacks.run(context.rpc().call(primary, code, header, request), (nothing, noAnswer) -> {});
-            }
-        });
+        Routing.Snapshot snapshot = context.routing().cachedOrNull();
+        if (snapshot == null || snapshot.appId() != context.appId()) {
+            return;
+        }
+        Routing.Place place = snapshot.place(target.partitionIn(snapshot));
+        HostPort primary = place.primary().orElse(null);
+        if (primary != null) {
+            RequestHeader header = RequestHeader.toPartition(place.gpid(), TELL_TIMEOUT_MS, target.hash());
+            FutureCallbacks.run(context.rpc().call(primary, code, header, request), (nothing, noAnswer) -> {});
+        }
     }
 
     /** Converts a TTL to an expiry time in seconds since 2016. A TTL of 0 means no expiry. */

@@ -7,11 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** Chooses the server for reads at one epoch. Any member that has the epoch may serve; the last one that did is preferred. */
+/**
+ * Chooses the server for reads at one epoch. Any member that has the epoch may serve; the last one that did is preferred. All reads are of
+ * the app that answered first, because another app that gets the name may have the same epoch.
+ */
 final class EpochReads {
     private final long epoch;
     private final Map<Gpid, HostPort> holders = new ConcurrentHashMap<>();
+    private final AtomicInteger appId = new AtomicInteger();
 
     EpochReads(long epoch) {
         if (epoch <= 0) {
@@ -38,10 +43,17 @@ final class EpochReads {
         return members.isEmpty() ? Optional.empty() : Optional.of(members.get((attempt - 1) % members.size()));
     }
 
-    void onAnswer(Gpid gpid, HostPort server) {
+    /** 0 until the first answer. */
+    int appId() {
+        return appId.get();
+    }
+
+    /** Returns false if the answer is of another app than the first. */
+    boolean onAnswer(Gpid gpid, HostPort server) {
         if (!server.equals(holders.get(gpid))) {
             holders.put(gpid, server);
         }
+        return appId.updateAndGet(first -> first == 0 ? gpid.appId() : first) == gpid.appId();
     }
 
     void onFailure(Gpid gpid, HostPort server) {

@@ -17,6 +17,17 @@ final class FutureCallbacks {
         void accept(@Nullable T result, @Nullable Throwable failure);
     }
 
+    /** Completes {@code target} like {@code source}. */
+    static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {
+        run(source, (result, failure) -> {
+            if (failure == null) {
+                target.complete(result);
+            } else {
+                target.completeExceptionally(failure);
+            }
+        });
+    }
+
     // The dependent future can be ignored because exceptions from the continuation are logged here.
     @SuppressWarnings("FutureReturnValueIgnored")
     static <T> void run(CompletableFuture<T> future, Continuation<T> continuation) {

@@ -10,6 +10,11 @@ final class LeaderSearch {
 
     private final Set<HostPort> answering = new TreeSet<>();
     private final Set<HostPort> silent = new TreeSet<>();
+    private String otherCluster = "";
+
+    synchronized void onOtherCluster(String mismatch) {
+        otherCluster = mismatch;
+    }
 
     /** The server responded but knows no leader. */
     synchronized void onNoLeader(HostPort server) {
@@ -28,8 +33,11 @@ final class LeaderSearch {
         silent.clear();
     }
 
-    /** Explains why no leader was found. Returns {@code reason} unless a server responded without knowing a leader. */
+    /** Explains why no leader was found. Returns {@code reason} unless a server responded without knowing a leader, or is of another cluster. */
     synchronized String explain(String reason) {
+        if (!otherCluster.isEmpty()) {
+            return "no meta server of this cluster is the leader; " + otherCluster;
+        }
         if (answering.isEmpty()) {
             return reason;
         }

@@ -18,23 +18,40 @@ import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the meta leader and sends requests to it, retrying until a leader replies or the deadline passes.
  *
  * <p>An unreachable server is skipped for the next in the list. A follower names the leader only in its reply to a configuration query, so
  * one is sent after any other request is redirected. An unknown leader is added to the list, so any one server suffices to discover the
- * group. While a server does not respond, the others are asked for the leader. The member list is refreshed periodically.
+ * group. While a server does not respond, the others are asked for the leader.
+ *
+ * <p>A request is preceded by a query for the cluster info, unless the server has just answered one. The reply lists the members, and shows
+ * that the address has not passed to another cluster. An idle client repeats the query periodically.
  */
 final class MetaGroup {
-    /** The interval at which an active client refreshes the member list. */
-    private static final long LEARN_MS = 60_000;
+    private static final Logger LOG = LoggerFactory.getLogger(MetaGroup.class);
+
+    /** How long a leader's cluster info vouches for it. */
+    private static final long IDENTIFIED_MS = 1_000;
+
+    /** An idle client queries the cluster info after one to two times this long, at random. */
+    private static final long POLL_MS = 15_000;
+
+    /** How long operations that have a cached route wait for a leader. */
+    private static final long PATIENCE_MS = 1_000;
+
+    private static final long NEVER = Long.MAX_VALUE;
 
     /** The attempt timeout multiplier of {@code callUntilServed}. It is bounded because it delays detecting a dead leader. */
     private static final int SERVED_TIMES = 3;
@@ -43,9 +60,13 @@ final class MetaGroup {
     private final EventLoop loop;
     private final Pauses pauses;
     private final ClientOptions options;
-    private volatile List<HostPort> servers;
-    private volatile long learnedMs;
-    private volatile HostPort leader;
+    private final MetaServers servers;
+    private final AtomicInteger changes = new AtomicInteger();
+    /** When the first query was sent that no leader has answered. */
+    private final AtomicLong unansweredSinceMs = new AtomicLong(NEVER);
+
+    private volatile @Nullable Identified identified;
+    private EventLoop.@Nullable Timer nextPoll;
 
     MetaGroup(List<HostPort> servers, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
         if (servers.isEmpty()) {
@@ -55,13 +76,24 @@ final class MetaGroup {
         this.loop = loop;
         this.pauses = pauses;
         this.options = options;
-        this.servers = List.copyOf(servers);
-        this.learnedMs = loop.nowMs();
-        this.leader = servers.get(0);
+        this.servers = new MetaServers(servers);
     }
 
+    private record Identified(HostPort leader, long atMs) {}
+
     List<HostPort> servers() {
-        return servers;
+        return servers.all();
+    }
+
+    /** Counts this client's non-idempotent requests, any of which may have moved a name to another app. */
+    int changes() {
+        return changes.get();
+    }
+
+    /** How much longer an answer is worth waiting for; 0 from a second after the leader was lost until one answers again. */
+    long patienceMs() {
+        long sinceMs = unansweredSinceMs.get();
+        return sinceMs == NEVER ? PATIENCE_MS : Math.max(0, sinceMs + PATIENCE_MS - loop.nowMs());
     }
 
     /** Sends an idempotent request, with retries. */
@@ -82,14 +114,14 @@ final class MetaGroup {
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callOnce(
             String what, Rpc<Q, R> code, Q request, Function<R, WireErrorCode> errorOf) {
         return call(what, AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest(), ClusterInfoResponse::getErr)
-                .thenCompose(
-                        found -> new Call<>(what, code, request, errorOf, false, options.adminTimeoutMs()).start());
+                .thenCompose(found -> new Call<>(what, code, request, errorOf, false, options.adminTimeoutMs()).start())
+                .whenComplete((reply, failure) -> changes.incrementAndGet());
     }
 
     private record Failure(ErrorCode error, String reason) {}
 
-    private static boolean isTimeout(@Nullable Throwable failure) {
-        return failure instanceof RpcException known && known.error() == ErrorCode.ERR_TIMEOUT;
+    private static ErrorCode errorIn(@Nullable Throwable failure) {
+        return failure instanceof RpcException known ? known.error() : ErrorCode.ERR_UNKNOWN;
     }
 
     private final class Call<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
@@ -102,11 +134,15 @@ final class MetaGroup {
         private final long deadlineMs = loop.nowMs() + options.adminTimeoutMs();
         private final CompletableFuture<R> result = new CompletableFuture<>();
         private final LeaderSearch search = new LeaderSearch();
-        private volatile int attempts;
-        /** The number of the attempt in flight; 0 between attempts. */
+        private final AtomicInteger delays = new AtomicInteger();
+        private int misses;
+        private int exchanges;
+        /** The number of the exchange in flight; 0 between exchanges. */
         private int open;
         /** Why the last attempt at each server failed. */
         private final Map<HostPort, Failure> failures = new ConcurrentHashMap<>();
+        /** The servers that turned out to lead another cluster. */
+        private final Set<HostPort> foreign = ConcurrentHashMap.newKeySet();
 
         Call(
                 String what,
@@ -139,59 +175,117 @@ final class MetaGroup {
         }
 
         private void attempt() {
-            HostPort target = leader;
-            int attempt = begin();
-            long left = Math.max(1, deadlineMs - loop.nowMs());
-            // A non-idempotent request gets all the remaining time, because it will not be retried.
-            long timeout = harmlessTwice ? Math.min(left, attemptMsMax) : left;
-            boolean isCutShort = harmlessTwice && left < Math.min(attemptMsMax, options.silenceMs());
-            RequestHeader header = RequestHeader.toServer((int) timeout);
-            CompletableFuture<R> answer = harmlessTwice
-                    ? rpc.call(
-                            target,
-                            code,
-                            header,
-                            request,
-                            options.silenceMs(),
-                            () -> probeOtherServers(target, attempt))
-                    : rpc.call(target, code, header, request);
-            FutureCallbacks.run(answer, (reply, failure) -> {
-                if (!end(attempt)) {
-                    return;
-                }
-                Failure earlier = failures.get(target);
-                if (reply != null) {
-                    onReply(target, reply);
-                } else if (isCutShort && earlier != null && isTimeout(failure)) {
-                    // The attempt had too little time to say anything about the server.
-                    giveUp(earlier);
+            HostPort target = servers.leader();
+            Identified known = identified;
+            boolean isIdentified =
+                    known != null && known.leader().equals(target) && loop.nowMs() - known.atMs() <= IDENTIFIED_MS;
+            if (isIdentified || code.equals(AdminRpcs.CLUSTER_INFO)) {
+                send(target);
+            } else {
+                identify(target);
+            }
+        }
+
+        private void identify(HostPort target) {
+            exchange(target, AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest(), true, (info, failure) -> {
+                if (info != null) {
+                    if (accept(target, info)) {
+                        send(target);
+                    }
+                } else if (RetryAction.after(errorIn(failure)) == RetryAction.IF_HARMLESS) {
+                    onFailure(target, failure, true);
                 } else {
-                    onFailure(target, failure);
+                    // The request gets its own refusal, which says more.
+                    send(target);
                 }
             });
         }
 
+        private void send(HostPort target) {
+            exchange(target, code, request, harmlessTwice, (reply, failure) -> {
+                if (reply == null) {
+                    onFailure(target, failure, harmlessTwice);
+                } else if (!(reply instanceof ClusterInfoResponse info) || accept(target, info)) {
+                    onReply(target, reply);
+                }
+            });
+        }
+
+        private <A extends TBase<?, ?>, B extends TBase<?, ?>> void exchange(
+                HostPort target, Rpc<A, B> sent, A body, boolean isRepeatable, FutureCallbacks.Continuation<B> next) {
+            int exchange = begin();
+            // A leader answers these immediately, unlike requests for changes.
+            if (sent.equals(AdminRpcs.CLUSTER_INFO) || sent.equals(AdminRpcs.QUERY_CONFIG)) {
+                unansweredSinceMs.compareAndSet(NEVER, loop.nowMs());
+            }
+            long left = Math.max(1, deadlineMs - loop.nowMs());
+            int limitMs = sent.equals(code) ? attemptMsMax : options.attemptTimeoutMs();
+            // A non-idempotent request gets all the remaining time, because it will not be retried.
+            long timeout = isRepeatable ? Math.min(left, limitMs) : left;
+            boolean isCutShort = isRepeatable && left < Math.min(limitMs, options.silenceMs());
+            RequestHeader header = RequestHeader.toServer((int) timeout);
+            CompletableFuture<B> answer = isRepeatable
+                    ? rpc.call(
+                            target, sent, header, body, options.silenceMs(), () -> probeOtherServers(target, exchange))
+                    : rpc.call(target, sent, header, body);
+            FutureCallbacks.run(answer, (reply, failure) -> {
+                if (!end(exchange)) {
+                    return;
+                }
+                Failure earlier = failures.get(target);
+                if (isCutShort && earlier != null && errorIn(failure) == ErrorCode.ERR_TIMEOUT) {
+                    // The attempt had too little time to say anything about the server.
+                    giveUp(earlier);
+                } else {
+                    next.accept(reply, failure);
+                }
+            });
+        }
+
+        /** Learns from a leader's cluster info. Returns false, and tries the next server, if it is that of another cluster. */
+        private boolean accept(HostPort target, ClusterInfoResponse info) {
+            if (!Wire.error(info.getErr()).isOk()) {
+                return true;
+            }
+            Optional<String> mismatch = servers.learn(target, info);
+            if (mismatch.isPresent()) {
+                foreign.add(target);
+                search.onOtherCluster(mismatch.get());
+                servers.skip(target);
+                retry(target, true, ErrorCode.ERR_CLUSTER_NOT_FOUND, target + " belongs to another cluster");
+                return false;
+            }
+            identified = new Identified(target, loop.nowMs());
+            unansweredSinceMs.set(NEVER);
+            pollAfter(POLL_MS);
+            return true;
+        }
+
         private synchronized int begin() {
-            attempts = attempts + 1;
-            open = attempts;
+            open = ++exchanges;
             return open;
         }
 
-        /** Returns true only for the first caller that ends this attempt. */
-        private synchronized boolean end(int attempt) {
-            boolean first = open == attempt;
+        /** Returns true only for the first caller that ends this exchange. */
+        private synchronized boolean end(int exchange) {
+            boolean first = open == exchange;
             open = first ? 0 : open;
             return first;
         }
 
         /** Asks the other servers for the leader. A dead host does not even refuse connections, so this is faster than a timeout. */
-        private void probeOtherServers(HostPort silent, int attempt) {
-            List<HostPort> others =
-                    servers.stream().filter(server -> !server.equals(silent)).toList();
+        private void probeOtherServers(HostPort silent, int exchange) {
+            List<HostPort> others = servers().stream()
+                    .filter(server -> !server.equals(silent) && !foreign.contains(server))
+                    .toList();
             FutureCallbacks.run(
                     MetaLeaderDiscovery.findLeader(rpc, others, options.attemptTimeoutMs()), (found, failure) -> {
-                        if (found != null && found.isPresent() && !found.get().equals(silent) && end(attempt)) {
-                            follow(found.get());
+                        if (found != null
+                                && found.isPresent()
+                                && !found.get().equals(silent)
+                                && !foreign.contains(found.get())
+                                && end(exchange)) {
+                            servers.follow(found.get());
                             attempt();
                         }
                     });
@@ -209,14 +303,14 @@ final class MetaGroup {
                 }
                 case ERR_SERVICE_NOT_ACTIVE -> {
                     // The server may have lost its leadership without noticing yet.
-                    skipServer(target);
+                    servers.skip(target);
                     search.onNoLeader(target);
                     retry(target, true, error, target + " is not ready to serve");
                 }
                 case ERR_UNDER_RECOVERY ->
                     retry(target, true, error, target + " has no data and is waiting for the 'recover' command");
                 default -> {
-                    learn(reply);
+                    unansweredSinceMs.set(NEVER);
                     result.complete(reply);
                 }
             }
@@ -233,38 +327,42 @@ final class MetaGroup {
         }
 
         private void onFollower(HostPort target, Optional<HostPort> named) {
-            if (named.isPresent()) {
+            boolean isNamed = named.isPresent() && !foreign.contains(named.get());
+            if (isNamed) {
                 search.onLeaderNamed();
-                follow(named.get());
+                servers.follow(named.get());
             } else {
                 search.onNoLeader(target);
-                skipServer(target);
+                servers.skip(target);
             }
-            // Back off after a full round without a leader: none is elected at the moment.
-            boolean wait = named.isEmpty() && attempts % servers.size() == 0;
-            retry(target, wait, ErrorCode.ERR_FORWARD_TO_OTHERS, target + " is not the leader");
+            retry(target, !isNamed && endsRound(), ErrorCode.ERR_FORWARD_TO_OTHERS, target + " is not the leader");
         }
 
-        private void onFailure(HostPort target, @Nullable Throwable cause) {
-            ErrorCode error = cause instanceof RpcException known ? known.error() : ErrorCode.ERR_UNKNOWN;
+        private void onFailure(HostPort target, @Nullable Throwable cause, boolean isRepeatable) {
+            ErrorCode error = errorIn(cause);
             if (error == ErrorCode.ERR_ACL_DENY) {
                 fail(error, "permission denied; the log of " + target + " shows this client's identity");
                 return;
             }
             String reason = target + " did not answer: " + (cause == null ? "unknown" : cause.getMessage());
-            skipServer(target);
+            servers.skip(target);
             search.onSilent(target);
-            if (!harmlessTwice) {
+            if (!isRepeatable) {
                 fail(error, reason + "; the request may still have been executed");
             } else if (error == ErrorCode.ERR_HANDLER_NOT_FOUND) {
                 fail(error, target + " does not support " + code);
             } else {
-                retry(target, attempts % servers.size() == 0, error, reason);
+                retry(target, endsRound(), error, reason);
             }
         }
 
+        /** Counts a server that led nowhere. A full round of them means that no leader is elected at the moment. */
+        private synchronized boolean endsRound() {
+            return ++misses % servers().size() == 0;
+        }
+
         private void retry(HostPort target, boolean wait, ErrorCode error, String reason) {
-            long delayMs = wait ? options.backoffMs(1 + attempts / servers.size()) : 0;
+            long delayMs = wait ? options.backoffMs(delays.incrementAndGet()) : 0;
             Failure failure = new Failure(error, reason);
             if (loop.nowMs() + delayMs >= deadlineMs) {
                 giveUp(failure);
@@ -275,41 +373,36 @@ final class MetaGroup {
         }
 
         private void giveUp(Failure last) {
+            if (identified != null) {
+                // Operations do not wait while the leader is lost, so its return must be noticed without them.
+                pollAfter(options.backoffMaxMs());
+            }
             fail(last.error(), search.explain(last.reason()) + "; gave up after " + options.adminTimeoutMs() + " ms");
         }
 
         private void fail(ErrorCode error, String reason) {
             result.completeExceptionally(
-                    new ClientException(error, what + " at meta servers " + servers + ": " + reason));
+                    new ClientException(error, what + " at meta servers " + servers() + ": " + reason));
         }
     }
 
-    private synchronized void follow(HostPort named) {
-        if (!servers.contains(named)) {
-            servers = Stream.concat(servers.stream(), Stream.of(named)).toList();
+    /** Replaces the pending poll. */
+    private synchronized void pollAfter(long delayMs) {
+        if (nextPoll != null) {
+            nextPoll.cancel();
         }
-        leader = named;
-    }
-
-    /** Refreshes the member list, which can change while the client runs. */
-    private void learn(TBase<?, ?> reply) {
-        if (reply instanceof ClusterInfoResponse info) {
-            synchronized (this) {
-                servers = MetaLeaderDiscovery.learned(info, servers);
-            }
-            learnedMs = loop.nowMs();
-        } else if (loop.nowMs() - learnedMs > LEARN_MS) {
-            learnedMs = loop.nowMs();
-            var unused =
-                    call("cluster info", AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest(), ClusterInfoResponse::getErr);
-        }
-    }
-
-    /** Advances to the next server in the list, unless another call already did. */
-    private void skipServer(HostPort target) {
-        if (leader.equals(target)) {
-            List<HostPort> known = servers;
-            leader = known.get((known.indexOf(target) + 1) % known.size());
-        }
+        nextPoll = loop.schedule(
+                Pauses.jittered(delayMs),
+                () -> FutureCallbacks.run(
+                        call(
+                                "cluster info",
+                                AdminRpcs.CLUSTER_INFO,
+                                new ClusterInfoRequest(),
+                                ClusterInfoResponse::getErr),
+                        (info, failure) -> {
+                            if (failure != null) {
+                                LOG.debug("Cannot refresh the list of meta servers", failure);
+                            }
+                        }));
     }
 }

@@ -18,20 +18,33 @@ import org.jspecify.annotations.Nullable;
  * reply, the routing table is refreshed; if the primary has moved, the next attempt goes there immediately.
  */
 final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
-    /** The state shared by all calls of one table. */
+    /**
+     * The state shared by all calls of one table.
+     *
+     * @param appId the only app that may be asked; 0 for whichever has the name
+     */
     record Context(
             Routing routing,
             RpcClient rpc,
             EventLoop loop,
             Pauses pauses,
             ClientOptions options,
-            @Nullable EpochReads epoch) {
+            @Nullable EpochReads epoch,
+            int appId) {
+        Context(Routing routing, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
+            this(routing, rpc, loop, pauses, options, null, 0);
+        }
+
         Context withTimeoutMs(int timeoutMs) {
-            return new Context(routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch);
+            return new Context(routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch, appId);
         }
 
         Context at(EpochReads reads) {
-            return new Context(routing, rpc, loop, pauses, options, reads);
+            return new Context(routing, rpc, loop, pauses, options, reads, appId);
+        }
+
+        Context boundTo(int app) {
+            return new Context(routing, rpc, loop, pauses, options, epoch, app);
         }
     }
 
@@ -71,7 +84,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         if (known != null) {
             send(attempt, known);
         } else {
-            ask(attempt, context.routing().current());
+            ask(attempt, context.routing().confirmed(leftMs()));
         }
         return result;
     }
@@ -80,7 +93,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     public void resume() {
         ask(
                 begin(),
-                refreshNext ? context.routing().refresh() : context.routing().current());
+                refreshNext
+                        ? context.routing().refreshed(leftMs())
+                        : context.routing().current(leftMs()));
     }
 
     @Override
@@ -90,9 +105,8 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     private void ask(int attempt, CompletableFuture<Routing.Snapshot> routing) {
         // The routing query is shared and has its own timeout, so each operation must enforce its deadline separately.
-        EventLoop.Timer deadline = routing.isDone()
-                ? () -> {}
-                : context.loop().schedule(deadlineMs - context.loop().nowMs(), () -> onNoConfigurationInTime(attempt));
+        EventLoop.Timer deadline =
+                routing.isDone() ? () -> {} : context.loop().schedule(leftMs(), () -> onNoConfigurationInTime(attempt));
         FutureCallbacks.run(routing, (snapshot, failure) -> {
             deadline.cancel();
             if (snapshot != null) {
@@ -106,6 +120,11 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private void send(int attempt, Routing.Snapshot snapshot) {
         Routing.Place place = snapshot.place(target.partitionIn(snapshot));
         EpochReads epoch = context.epoch();
+        int required = epoch == null || epoch.appId() == 0 ? context.appId() : epoch.appId();
+        if (required != 0 && required != snapshot.appId()) {
+            onNameMoved(required, snapshot.appId());
+            return;
+        }
         Optional<HostPort> found = epoch == null ? place.primary() : epoch.server(place, attempt);
         if (found.isEmpty()) {
             if (end(attempt)) {
@@ -114,7 +133,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             return;
         }
         HostPort server = found.get();
-        long left = deadlineMs - context.loop().nowMs();
+        long left = leftMs();
         if (left <= 0) {
             fail(ErrorCode.ERR_TIMEOUT, "the deadline passed before the request could be sent to " + server);
             return;
@@ -133,17 +152,33 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                                 () -> onSilence(attempt, place))
                 : context.rpc().call(server, code, header, request);
         FutureCallbacks.run(answer, (reply, failure) -> {
-            if (epoch != null && reply != null) {
-                epoch.onAnswer(place.gpid(), server);
-            } else if (epoch != null) {
+            if (reply != null) {
+                onReply(place, server, reply);
+                return;
+            }
+            if (epoch != null) {
                 epoch.onFailure(place.gpid(), server);
             }
-            if (reply != null) {
-                result.complete(reply);
-            } else if (end(attempt)) {
+            if (end(attempt)) {
                 onFailure(place.gpid() + " on " + server, failure);
             }
         });
+    }
+
+    private void onReply(Routing.Place place, HostPort server, R reply) {
+        EpochReads epoch = context.epoch();
+        if (epoch == null || epoch.onAnswer(place.gpid(), server)) {
+            result.complete(reply);
+        } else {
+            onNameMoved(epoch.appId(), place.gpid().appId());
+        }
+    }
+
+    private void onNameMoved(int from, int to) {
+        fail(
+                Calls.NAME_MOVED,
+                "the name has moved from app " + from + " to app " + to
+                        + ", and the rows of two apps must not be mixed; start over to read the new app");
     }
 
     /** Checks whether the primary has moved, because the attempt has had no reply for a while. */
@@ -193,7 +228,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         if (!end(attempt)) {
             return;
         }
-        if (cause instanceof ClientException known && known.error() == ErrorCode.ERR_BUSY_CREATING) {
+        if (cause instanceof ClientException known && context.routing().mayPass(known)) {
             retry(true, known.error(), String.valueOf(known.getMessage()));
         } else if (cause instanceof ClientException known) {
             result.completeExceptionally(known);
@@ -228,6 +263,10 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                         + ": it was not kept, or has been lost; the 'epochs' command lists the kept epochs"
                 : "";
         result.completeExceptionally(new ClientException(error, what.get() + ": " + reason + lost));
+    }
+
+    private long leftMs() {
+        return deadlineMs - context.loop().nowMs();
     }
 
     private String attempts() {

@@ -6,6 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
@@ -18,18 +19,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cached routing table of one table. For each partition, the configuration with the higher ballot wins. Concurrent refreshes share one
  * query. Thread-safe.
+ *
+ * <p>A renamed app keeps serving, so no error reveals that the name has moved. Operations therefore have the meta leader confirm the app id:
+ * in the background while the last confirmation is recent, and before they start otherwise. An idle table sends nothing.
  */
 final class Routing {
+    /** A confirmation is renewed in the background after one to two times this long, at random. */
+    private static final long RENEW_MS = 1_500;
+
+    /** An older confirmation is relied on only while no meta leader answers. */
+    private static final long TRUSTED_MS = 4_000;
+
+    /** For this long after its last confirmation, a missing name is expected to return, as between a drop and a create. */
+    private static final long RETURN_MS = 8_000;
+
     private final String table;
     private final MetaGroup metas;
-    private volatile CompletableFuture<Snapshot> known = new CompletableFuture<>();
+    private final EventLoop loop;
     private volatile @Nullable Snapshot snapshot;
+    private volatile @Nullable Confirmation confirmation;
+    private volatile int reportedPartitionCount;
     private @Nullable CompletableFuture<Snapshot> asking;
+    private @Nullable CompletableFuture<Snapshot> confirming;
 
-    Routing(String table, MetaGroup metas) {
+    Routing(String table, MetaGroup metas, EventLoop loop) {
         this.table = table;
         this.metas = metas;
+        this.loop = loop;
     }
+
+    /** @param changes {@link MetaGroup#changes} when the query was sent */
+    private record Confirmation(long atMs, long renewAtMs, int changes) {}
 
     /** The configuration of one partition. */
     record Place(Gpid gpid, long ballot, Optional<HostPort> primary, List<HostPort> secondaries) {}
@@ -68,52 +88,167 @@ final class Routing {
         return metas.servers();
     }
 
-    /** Returns the cached snapshot, fetching it first if there is none. */
-    CompletableFuture<Snapshot> current() {
-        return snapshot == null ? refresh() : known;
-    }
-
-    /** Returns the cached snapshot, or null. */
+    /** Returns the cached snapshot however old it is, or null. */
     @Nullable
-    Snapshot currentOrNull() {
+    Snapshot cachedOrNull() {
         return snapshot;
     }
 
-    /** Queries the meta leader, or joins the query in flight. */
+    /** Returns the cached snapshot if an operation may use it without waiting, or null. */
+    @Nullable
+    Snapshot currentOrNull() {
+        Confirmation last = confirmation;
+        Snapshot known = snapshot;
+        if (last == null || known == null) {
+            return null;
+        }
+        long nowMs = loop.nowMs();
+        boolean isTrusted = nowMs - last.atMs() < TRUSTED_MS && last.changes() == metas.changes();
+        if (!isTrusted && metas.patienceMs() > 0) {
+            return null;
+        }
+        if (!isTrusted || nowMs >= last.renewAtMs()) {
+            var unused = confirm();
+        }
+        return known;
+    }
+
+    /** Returns the snapshot with which an operation with this timeout starts. */
+    CompletableFuture<Snapshot> current(long timeoutMs) {
+        Snapshot known = currentOrNull();
+        return known == null ? confirmed(timeoutMs) : CompletableFuture.completedFuture(known);
+    }
+
+    /** Like {@link #current}, but asks the meta leader even if the last confirmation is recent. */
+    CompletableFuture<Snapshot> confirmed(long timeoutMs) {
+        return orCached(snapshot == null ? refresh() : confirm(), timeoutMs);
+    }
+
+    /** Like {@link #refresh}, but returns the cached snapshot if no meta leader answers. */
+    CompletableFuture<Snapshot> refreshed(long timeoutMs) {
+        return orCached(refresh(), timeoutMs);
+    }
+
+    /** True if a query failed because the app is being created, or because a name is missing that had an app a moment ago. */
+    boolean mayPass(ClientException failure) {
+        Confirmation last = confirmation;
+        return failure.error() == ErrorCode.ERR_BUSY_CREATING
+                || (failure.error() == ErrorCode.ERR_OBJECT_NOT_FOUND
+                        && last != null
+                        && loop.nowMs() - last.atMs() < RETURN_MS);
+    }
+
+    /** Returns the partition count, and remembers that the application may derive partition indexes from it. */
+    int reportPartitionCount(Snapshot of) {
+        reportedPartitionCount = of.partitionCount();
+        return of.partitionCount();
+    }
+
+    /** Throws if the application's partition indexes are those of another partition count. */
+    void requireReportedPartitionCount(Snapshot of) {
+        int reported = reportedPartitionCount;
+        if (reported != 0 && reported != of.partitionCount()) {
+            throw new ClientException(
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    "table '" + table + "' has " + of.partitionCount() + " partitions now, not the " + reported
+                            + " that partitionCount() returned: its name has moved to another app; call partitionCount() again");
+        }
+    }
+
+    /** Queries all partitions, or joins the query in flight. */
     CompletableFuture<Snapshot> refresh() {
-        CompletableFuture<Snapshot> answer;
+        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
         synchronized (this) {
-            if (asking != null) {
+            if (asking != null && !asking.isDone()) {
                 return asking;
             }
-            answer = new CompletableFuture<>();
             asking = answer;
         }
-        CompletableFuture<Snapshot> read = metas.call(
-                        "configuration of table '" + table + "'",
-                        AdminRpcs.QUERY_CONFIG,
-                        new QueryConfigRequest().setAppName(table),
-                        QueryConfigResponse::getErr)
-                .thenApply(this::read);
-        FutureCallbacks.run(read, (found, failure) -> {
-            Snapshot newest = null;
-            synchronized (this) {
-                asking = null;
-                if (found != null) {
-                    Snapshot before = snapshot;
-                    newest = before == null ? found : found.or(before);
-                    known = CompletableFuture.completedFuture(newest);
-                    snapshot = newest;
-                }
+        int changes = metas.changes();
+        FutureCallbacks.forward(query(List.of()).thenApply(found -> adopt(found, changes)), answer);
+        return answer;
+    }
+
+    /** Queries one partition, which is cheap for an app of any size, and all of them only if the name has moved. */
+    private CompletableFuture<Snapshot> confirm() {
+        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
+        synchronized (this) {
+            if (confirming != null && !confirming.isDone()) {
+                return confirming;
             }
-            if (newest != null) {
-                answer.complete(newest);
+            confirming = answer;
+        }
+        int changes = metas.changes();
+        FutureCallbacks.forward(
+                query(List.of(0)).thenCompose(found -> {
+                    Snapshot known = renew(found.appId(), changes);
+                    return known == null ? refresh() : CompletableFuture.completedFuture(known);
+                }),
+                answer);
+        return answer;
+    }
+
+    private synchronized Snapshot adopt(Snapshot found, int changes) {
+        Snapshot before = snapshot;
+        Snapshot newest = before == null ? found : found.or(before);
+        snapshot = newest;
+        renew(newest.appId(), changes);
+        return newest;
+    }
+
+    /** Returns the cached snapshot if it is of this app. Otherwise forgets it, and returns null. */
+    private synchronized @Nullable Snapshot renew(int appId, int changes) {
+        Snapshot known = snapshot;
+        if (known == null || known.appId() != appId) {
+            snapshot = null;
+            return null;
+        }
+        long nowMs = loop.nowMs();
+        confirmation = new Confirmation(nowMs, nowMs + Pauses.jittered(RENEW_MS), changes);
+        return known;
+    }
+
+    private synchronized void forget() {
+        snapshot = null;
+    }
+
+    /** Leaves at least half of the timeout for the request itself. */
+    private CompletableFuture<Snapshot> orCached(CompletableFuture<Snapshot> query, long timeoutMs) {
+        if (query.isDone() || snapshot == null) {
+            return query;
+        }
+        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
+        Runnable useCached = () -> {
+            Snapshot known = snapshot;
+            if (known != null) {
+                answer.complete(known);
+            }
+        };
+        FutureCallbacks.run(query, (found, failure) -> {
+            if (found != null) {
+                answer.complete(found);
             } else {
-                answer.completeExceptionally(
-                        failure == null ? new IllegalStateException("no configuration and no failure") : failure);
+                useCached.run();
+                answer.completeExceptionally(failure);
             }
         });
+        long waitMs = Math.min(metas.patienceMs(), timeoutMs / 2);
+        if (waitMs > 0) {
+            EventLoop.Timer timer = loop.schedule(waitMs, useCached);
+            FutureCallbacks.run(answer, (found, failure) -> timer.cancel());
+        } else {
+            useCached.run();
+        }
         return answer;
+    }
+
+    private CompletableFuture<Snapshot> query(List<Integer> partitions) {
+        return metas.call(
+                        "configuration of table '" + table + "'",
+                        AdminRpcs.QUERY_CONFIG,
+                        new QueryConfigRequest().setAppName(table).setPartitionIndices(partitions),
+                        QueryConfigResponse::getErr)
+                .thenApply(this::read);
     }
 
     private static List<HostPort> secondaries(PartitionConfiguration partition) {
@@ -124,7 +259,10 @@ final class Routing {
         ErrorCode error = Wire.error(reply.getErr());
         switch (error) {
             case ERR_OK -> {}
-            case ERR_OBJECT_NOT_FOUND -> throw new ClientException(error, "table '" + table + "' does not exist");
+            case ERR_OBJECT_NOT_FOUND -> {
+                forget();
+                throw new ClientException(error, "table '" + table + "' does not exist");
+            }
             default -> throw new ClientException(error, "configuration of table '" + table + "'");
         }
         int count = reply.getPartitionCount();

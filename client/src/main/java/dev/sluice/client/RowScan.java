@@ -4,7 +4,6 @@ import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.wire.data.KeyValue;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.NoSuchElementException;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -23,6 +23,9 @@ import java.util.stream.StreamSupport;
  * <p>Each partition is read from a snapshot taken when its scan starts. If the server loses the scan (after a failover, a restart, or more
  * than five minutes between batches), the scan resumes after the last row on a new snapshot. No row is returned twice.
  *
+ * <p>All rows are of one app. If the table's name moves to another app after the first batch, the scan fails with {@code
+ * ERR_VERSION_OUTDATED}.
+ *
  * <p>Not thread-safe. Failures are reported as {@link ClientException}.
  */
 public final class RowScan implements Iterator<Row>, AutoCloseable {
@@ -31,9 +34,26 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
     private Iterator<Row> batch = List.<Row>of().iterator();
     private boolean ended;
 
-    RowScan(CompletableFuture<? extends Collection<ScanCursor>> cursors) {
-        this.cursors = cursors.thenApply(ArrayDeque::new);
-        upcoming = this.cursors.thenCompose(RowScan::read);
+    private RowScan(CompletableFuture<Opened> opened) {
+        cursors = opened.thenApply(Opened::cursors);
+        upcoming = opened.thenApply(Opened::firstRows);
+    }
+
+    private record Opened(Deque<ScanCursor> cursors, List<Row> firstRows) {}
+
+    /** Starts a scan of the app that has the name when the first rows are read. */
+    static RowScan start(Calls calls, BiFunction<Calls, Routing.Snapshot, List<ScanCursor>> cursorsOf) {
+        return new RowScan(calls.onOneApp((bound, snapshot) -> open(cursorsOf.apply(bound, snapshot))));
+    }
+
+    /** Starts a scan with cursors that are bound to one app. */
+    static RowScan of(List<ScanCursor> cursors) {
+        return new RowScan(open(cursors));
+    }
+
+    private static CompletableFuture<Opened> open(List<ScanCursor> cursors) {
+        Deque<ScanCursor> left = new ArrayDeque<>(cursors);
+        return read(left).thenApply(rows -> new Opened(left, rows));
     }
 
     /**

@@ -82,7 +82,7 @@ public final class SluiceClient implements AutoCloseable {
         return tables.computeIfAbsent(
                 name,
                 key -> new Table(new Calls(
-                        key, new PartitionCall.Context(new Routing(key, metas), rpc, loop, pauses, options, null))));
+                        key, new PartitionCall.Context(new Routing(key, metas, loop), rpc, loop, pauses, options))));
     }
 
     /** Returns the client for epochs, the snapshot points at which all partitions of a table can be read. */

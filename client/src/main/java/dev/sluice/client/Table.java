@@ -7,6 +7,7 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.CheckAndMutateRequest;
 import dev.sluice.wire.data.CheckAndSetRequest;
 import dev.sluice.wire.data.CountResponse;
+import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.KeyValue;
 import dev.sluice.wire.data.MultiGetRequest;
@@ -34,6 +35,8 @@ import java.util.stream.IntStream;
  * otherwise. A hash key has at most 65,534 bytes, and a write at most the servers' {@code max_allowed_write_size} (1 MiB by default).
  * Arrays are not copied and must not be modified until the future completes. An expired row counts as missing. TTLs are in seconds; 0 means
  * no expiry, unless the table has a default TTL.
+ *
+ * <p>A table follows its name to another app within four seconds, as long as a meta leader answers. No operation mixes the rows of two apps.
  *
  * <p>Futures fail with {@link ClientException}. Transient errors are retried until the deadline ({@link ClientOptions#timeoutMs} or {@link
  * #withTimeoutMs}) as described in {@link ClientOptions}. A write that fails with {@code ERR_TIMEOUT} or {@code ERR_NETWORK_FAILURE} may
@@ -68,7 +71,8 @@ public final class Table {
      * missing. Writes are rejected with {@link ReadOnlyTableException}.
      *
      * <p>Reads fail with {@code ERR_OBJECT_NOT_FOUND} if no member has the epoch any more. An epoch is available until 30 seconds after the
-     * next one, or for as long as it is kept. A member that restarts loses the epochs that it has not stored on disk.
+     * next one, or for as long as it is kept. A member that restarts loses the epochs that it has not stored on disk. The view stays with the app
+     * of its first read, and fails with {@code ERR_VERSION_OUTDATED} once the name has moved to another app.
      *
      * @throws IllegalArgumentException if the epoch is not positive
      */
@@ -291,7 +295,8 @@ public final class Table {
      * @param hashKey must not be empty
      */
     public CompletableFuture<List<Cell>> multiGetAll(byte[] hashKey, MultiGetQuery query) {
-        return multiGetAll(hashKey, query, new ArrayDeque<>());
+        PartitionTarget.ofHashKey(hashKey);
+        return calls.onOneApp((bound, snapshot) -> new Table(bound).multiGetAll(hashKey, query, new ArrayDeque<>()));
     }
 
     /** Counts the rows of a non-empty hash key. Fails with {@code ERR_TIMEOUT} if counting exceeds the server's time limit. */
@@ -318,7 +323,8 @@ public final class Table {
      */
     public CompletableFuture<Long> removeRange(byte[] hashKey, ScanOptions which) {
         ScanOptions keys = which.keysOnly().batchRows(REMOVE_ROWS);
-        return new RangeRemoval(calls, hashKey, cursor(hashKey, keys)).start();
+        Function<Calls, ScanCursor> cursor = cursorOf(hashKey, keys);
+        return calls.onOneApp((bound, snapshot) -> new RangeRemoval(bound, hashKey, cursor.apply(bound)).start());
     }
 
     /**
@@ -326,7 +332,7 @@ public final class Table {
      * one request per partition and per 1,000 keys, and fails if any request fails.
      */
     public CompletableFuture<List<Optional<byte[]>>> batchGet(List<RowKey> keys) {
-        return calls.routing().thenCompose(snapshot -> new BatchGet(calls, keys).start(snapshot));
+        return calls.onOneApp((bound, snapshot) -> new BatchGet(bound, keys).start(snapshot));
     }
 
     /**
@@ -342,28 +348,36 @@ public final class Table {
 
     /** Starts a scan of one hash key, which must not be empty. */
     public RowScan scan(byte[] hashKey, ScanOptions options) {
-        return new RowScan(CompletableFuture.completedFuture(List.of(cursor(hashKey, options))));
+        Function<Calls, ScanCursor> cursor = cursorOf(hashKey, options);
+        return RowScan.start(calls, (bound, snapshot) -> List.of(cursor.apply(bound)));
     }
 
     /** Starts a scan of the whole table, one partition at a time. The options must not have a sort key range. */
     public RowScan scan(ScanOptions options) {
         options.ofPartition();
-        return new RowScan(partitionCount()
-                .thenApply(count -> IntStream.range(0, count)
-                        .mapToObj(index -> cursor(index, options))
-                        .toList()));
+        return RowScan.start(
+                calls,
+                (bound, snapshot) -> IntStream.range(0, snapshot.partitionCount())
+                        .mapToObj(index -> cursor(bound, index, options))
+                        .toList());
     }
 
     /**
      * Starts a scan of one partition. The options must not have a sort key range. If there is no such partition, the scan fails at its
-     * deadline with {@code ERR_OBJECT_NOT_FOUND}.
+     * deadline with {@code ERR_OBJECT_NOT_FOUND}. It fails with {@code ERR_INVALID_PARAMETERS} if the name has moved to an app with another
+     * partition count than {@link #partitionCount} last returned. To read several partitions of one app, use {@link #scans}.
      */
     public RowScan scan(int partitionIndex, ScanOptions options) {
-        return new RowScan(CompletableFuture.completedFuture(List.of(cursor(partitionIndex, options))));
+        options.ofPartition();
+        return RowScan.start(calls, (bound, snapshot) -> {
+            calls.requireReportedPartitionCount(snapshot);
+            return List.of(cursor(bound, partitionIndex, options));
+        });
     }
 
     /**
-     * Splits a scan of the whole table into scans of disjoint sets of partitions, which can be read in parallel.
+     * Splits a scan of the whole table into scans of disjoint sets of partitions, which can be read in parallel. All of them read the same
+     * app.
      *
      * @param scansMax the maximum number of scans; at least 1. There are never more scans than partitions
      */
@@ -372,30 +386,33 @@ public final class Table {
             throw new IllegalArgumentException(scansMax + " scans: expected at least 1");
         }
         options.ofPartition();
-        return partitionCount().thenApply(count -> {
+        return calls.confirmedRouting().thenApply(snapshot -> {
+            Calls bound = calls.boundTo(snapshot);
+            int count = snapshot.partitionCount();
             int scans = Math.min(scansMax, count);
             return IntStream.range(0, scans)
-                    .mapToObj(scan -> new RowScan(CompletableFuture.completedFuture(IntStream.range(0, count)
+                    .mapToObj(scan -> RowScan.of(IntStream.range(0, count)
                             .filter(index -> index % scans == scan)
-                            .mapToObj(index -> cursor(index, options))
-                            .toList())))
+                            .mapToObj(index -> cursor(bound, index, options))
+                            .toList()))
                     .toList();
         });
     }
 
     /** Counts the rows of a non-empty hash key that match the scan options, without transferring them. */
     public CompletableFuture<Long> count(byte[] hashKey, ScanOptions options) {
-        return cursor(hashKey, options.countsOnly()).count();
+        Function<Calls, ScanCursor> cursor = cursorOf(hashKey, options.countsOnly());
+        return calls.onOneApp((bound, snapshot) -> cursor.apply(bound).count());
     }
 
     /** Counts the rows of the table that match the scan options, without transferring them. Partitions are counted in parallel. */
     public CompletableFuture<Long> count(ScanOptions options) {
         ScanOptions counting = options.countsOnly();
         counting.ofPartition();
-        return partitionCount().thenCompose(partitions -> {
+        return calls.onOneApp((bound, snapshot) -> {
             CompletableFuture<Long> sum = CompletableFuture.completedFuture(0L);
-            for (int index = 0; index < partitions; index++) {
-                sum = sum.thenCombine(cursor(index, counting).count(), Long::sum);
+            for (int index = 0; index < snapshot.partitionCount(); index++) {
+                sum = sum.thenCombine(cursor(bound, index, counting).count(), Long::sum);
             }
             return sum;
         });
@@ -403,7 +420,7 @@ public final class Table {
 
     /** Returns the number of partitions. */
     public CompletableFuture<Integer> partitionCount() {
-        return calls.routing().thenApply(Routing.Snapshot::partitionCount);
+        return calls.partitionCount();
     }
 
     /** Returns the table's app id. */
@@ -449,17 +466,16 @@ public final class Table {
         });
     }
 
-    private ScanCursor cursor(byte[] hashKey, ScanOptions options) {
-        return new ScanCursor(
-                calls,
-                PartitionTarget.ofHashKey(hashKey),
-                options.ofHashKey(hashKey),
-                "scan of " + calls.described(hashKey));
+    /** Validates the arguments now, and creates the cursor once the app is known. */
+    private Function<Calls, ScanCursor> cursorOf(byte[] hashKey, ScanOptions options) {
+        PartitionTarget target = PartitionTarget.ofHashKey(hashKey);
+        GetScannerRequest opening = options.ofHashKey(hashKey);
+        return bound -> new ScanCursor(bound, target, opening.deepCopy(), "scan of " + calls.described(hashKey));
     }
 
-    private ScanCursor cursor(int partitionIndex, ScanOptions options) {
+    private ScanCursor cursor(Calls bound, int partitionIndex, ScanOptions options) {
         return new ScanCursor(
-                calls,
+                bound,
                 PartitionTarget.ofPartition(partitionIndex),
                 options.ofPartition(),
                 "scan of partition " + partitionIndex + " of table '" + name() + "'");

@@ -31,10 +31,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
@@ -58,7 +60,7 @@ final class FakeCluster {
     final Map<HostPort, List<ErrorCode>> refusals = new HashMap<>();
 
     private final Map<String, Function<?, ?>> answers = new HashMap<>();
-    private final Map<Integer, NavigableMap<byte[], byte[]>> rows = new HashMap<>();
+    private final Map<Gpid, NavigableMap<byte[], byte[]>> rows = new HashMap<>();
     private final Map<Long, OpenScan> scans = new HashMap<>();
     private long nextScan = 10;
     private int scansToLose;
@@ -66,19 +68,51 @@ final class FakeCluster {
     boolean namesLeader = true;
     /** The meta group's members, as the leader reports them. */
     String group = "";
+    /** Null for an earlier release. */
+    @Nullable
+    String clusterId;
+
+    /** The app that has the name "orders", unless it is dropped or renamed. */
+    int appId = APP_ID;
+
+    boolean isRenamed;
+    final Set<Integer> dropped = new HashSet<>();
+    private final Map<Integer, Integer> partitionCounts = new HashMap<>(Map.of(APP_ID, PARTITIONS));
 
     FakeCluster(EventLoop loop) {
         rpc = new InProcessRpc(loop);
         for (int i = 0; i < PARTITIONS; i++) {
             primaries.put(i, REPLICAS.get(i % REPLICAS.size()));
-            rows.put(i, new TreeMap<>(Arrays::compareUnsigned));
         }
         METAS.forEach(this::meta);
         REPLICAS.forEach(this::replica);
     }
 
     NavigableMap<byte[], byte[]> rowsOf(int partitionIndex) {
-        return Objects.requireNonNull(rows.get(partitionIndex));
+        return rowsOf(new Gpid(appId, partitionIndex));
+    }
+
+    private NavigableMap<byte[], byte[]> rowsOf(Gpid partition) {
+        return rows.computeIfAbsent(partition, key -> new TreeMap<>(Arrays::compareUnsigned));
+    }
+
+    /** Gives the name to a new, empty app. The old app keeps serving unless it is in {@link #dropped}. */
+    void giveNameToNewApp(int partitions) {
+        partitionCounts.put(++appId, partitions);
+        isRenamed = false;
+        for (int i = 0; i < partitions; i++) {
+            primaries.putIfAbsent(i, REPLICAS.get(i % REPLICAS.size()));
+        }
+    }
+
+    /** Stores a row in the app that has the name. */
+    void store(byte[] hashKey, byte[] sortKey, byte[] value) {
+        rowsOf(PartitionHash.partitionIndex(PartitionHash.of(hashKey), partitionCount(appId)))
+                .put(StoredKey.of(hashKey, sortKey), value);
+    }
+
+    private int partitionCount(int app) {
+        return Objects.requireNonNull(partitionCounts.get(app));
     }
 
     static int partitionOf(String hashKey) {
@@ -130,7 +164,8 @@ final class FakeCluster {
                         responder.reply(forward);
                         return;
                     }
-                    responder.reply(request.getAppName().equals("orders") ? configuration() : unknownApp());
+                    boolean exists = request.getAppName().equals("orders") && !isRenamed && !dropped.contains(appId);
+                    responder.reply(exists ? configuration() : unknownApp());
                 })
                 .on(
                         AdminRpcs.CLUSTER_INFO,
@@ -138,6 +173,7 @@ final class FakeCluster {
                         (caller, header, request, responder) -> responder.reply(new ClusterInfoResponse()
                                 .setErr(Wire.error(
                                         address.equals(leader) ? ErrorCode.ERR_OK : ErrorCode.ERR_FORWARD_TO_OTHERS))
+                                .setClusterId(clusterId)
                                 .setKeys(List.of("primary_meta_server", "meta_servers"))
                                 .setValues(List.of(leader.toString(), group))));
     }
@@ -149,12 +185,12 @@ final class FakeCluster {
     private QueryConfigResponse configuration() {
         QueryConfigResponse reply = new QueryConfigResponse()
                 .setErr(Wire.error(ErrorCode.ERR_OK))
-                .setAppId(APP_ID)
-                .setPartitionCount(PARTITIONS)
+                .setAppId(appId)
+                .setPartitionCount(partitionCount(appId))
                 .setIsStateful(true);
-        for (int i = 0; i < PARTITIONS; i++) {
+        for (int i = 0; i < partitionCount(appId); i++) {
             reply.addToPartitions(new PartitionConfiguration()
-                    .setPid(Wire.gpid(new Gpid(APP_ID, i)))
+                    .setPid(Wire.gpid(new Gpid(appId, i)))
                     .setBallot(ballots.getOrDefault(i, 3L))
                     .setMaxReplicaCount(1)
                     .setPrimary(Wire.addressOrNone(primaries.get(i))));
@@ -216,7 +252,7 @@ final class FakeCluster {
                         (caller, header, request, responder) -> scans.remove(request.number()));
     }
 
-    private UpdateResponse multiPut(int partition, MultiPutRequest request) {
+    private UpdateResponse multiPut(Gpid partition, MultiPutRequest request) {
         request.getKvs()
                 .forEach(kv -> rowsOf(partition)
                         .put(
@@ -227,7 +263,7 @@ final class FakeCluster {
         return new UpdateResponse();
     }
 
-    private BatchGetResponse batchGet(int partition, BatchGetRequest request) {
+    private BatchGetResponse batchGet(Gpid partition, BatchGetRequest request) {
         BatchGetResponse reply = new BatchGetResponse();
         for (FullKey key : request.getKeys()) {
             byte[] value = rowsOf(partition)
@@ -243,7 +279,7 @@ final class FakeCluster {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record OpenScan(GetScannerRequest request, byte[] from, boolean inclusive) {}
 
-    private ScanResponse batch(int partition, OpenScan scan) {
+    private ScanResponse batch(Gpid partition, OpenScan scan) {
         ScanResponse reply = new ScanResponse().setContextId(-1).setKvs(new ArrayList<>());
         GetScannerRequest request = scan.request();
         int rows = 0;
@@ -275,21 +311,23 @@ final class FakeCluster {
     }
 
     private interface Serve<Q, R> {
-        R serve(int partition, Q request);
+        R serve(Gpid partition, Q request);
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void serve(
             HostPort address, Rpc<Q, R> code, Serve<Q, R> serve) {
         rpc.server(address).on(code, Access.CLIENTS, (caller, header, request, responder) -> {
             List<ErrorCode> scripted = refusals.getOrDefault(address, List.of());
-            int partition = header.gpid().partitionIndex();
+            Gpid partition = header.gpid();
             if (!scripted.isEmpty()) {
                 ErrorCode error = scripted.remove(0);
                 if (error == ErrorCode.ERR_TIMEOUT) {
                     return; // no reply
                 }
                 responder.fail(error);
-            } else if (!address.equals(primaries.get(partition))) {
+            } else if (dropped.contains(partition.appId())) {
+                responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
+            } else if (!address.equals(primaries.get(partition.partitionIndex()))) {
                 responder.fail(ErrorCode.ERR_INVALID_STATE);
             } else {
                 // A code has one pair of types.

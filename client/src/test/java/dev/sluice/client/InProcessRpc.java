@@ -48,6 +48,10 @@ final class InProcessRpc implements RpcClient {
         silent.add(address);
     }
 
+    void resume(HostPort address) {
+        silent.remove(address);
+    }
+
     long sentTo(HostPort server, Rpc<?, ?> code) {
         return sent.stream().filter((server + " " + code)::equals).count();
     }

@@ -38,7 +38,9 @@ class MetaGroupTest {
 
         assertThat(cluster.rpc.sent)
                 .containsExactly(
+                        "127.0.0.1:34601 " + AdminRpcs.CLUSTER_INFO,
                         "127.0.0.1:34601 " + AdminRpcs.QUERY_CONFIG,
+                        "127.0.0.1:34603 " + AdminRpcs.CLUSTER_INFO,
                         "127.0.0.1:34603 " + AdminRpcs.QUERY_CONFIG,
                         "127.0.0.1:34603 " + AdminRpcs.QUERY_CONFIG);
         assertThat(group.servers()).containsExactly(FakeCluster.METAS.get(0), FakeCluster.METAS.get(2));
@@ -68,7 +70,7 @@ class MetaGroupTest {
 
         query(group(FakeCluster.METAS.toArray(HostPort[]::new)));
 
-        assertThat(cluster.rpc.sent).hasSize(3);
+        assertThat(FakeCluster.METAS).allMatch(meta -> cluster.rpc.sentTo(meta, AdminRpcs.QUERY_CONFIG) == 1);
     }
 
     @Test
@@ -78,7 +80,11 @@ class MetaGroupTest {
 
         query(group(FakeCluster.METAS.toArray(HostPort[]::new)));
 
-        assertThat(cluster.rpc.sent).hasSize(2);
+        assertThat(cluster.rpc.sent)
+                .containsExactly(
+                        "127.0.0.1:34601 " + AdminRpcs.CLUSTER_INFO,
+                        "127.0.0.1:34602 " + AdminRpcs.CLUSTER_INFO,
+                        "127.0.0.1:34602 " + AdminRpcs.QUERY_CONFIG);
     }
 
     /** A dead host does not refuse connections; it just never replies. */
@@ -94,16 +100,54 @@ class MetaGroupTest {
     }
 
     @Test
-    void learnsNewMembersFromLeader() {
-        MetaGroup group = group(FakeCluster.METAS.get(0), FakeCluster.METAS.get(2));
+    void anIdleClientLearnsNewMembersAndKeepsOnlyThemAndItsSeeds() {
+        HostPort former = new HostPort("127.0.0.1", 34699);
+        MetaGroup group = group(FakeCluster.METAS.get(0));
+        cluster.group = "127.0.0.1:34601," + former;
+        query(group);
+        assertThat(group.servers()).contains(former);
+
         cluster.group = "127.0.0.1:34601,127.0.0.1:34602";
+        time.advance(30_000);
+        cluster.rpc.stop(FakeCluster.METAS.get(0));
+        cluster.leader = FakeCluster.METAS.get(1);
+        cluster.group = "127.0.0.1:34602";
         query(group);
-        assertThat(group.servers()).hasSize(2);
 
-        time.advance(60_001);
+        assertThat(group.servers()).containsExactly(FakeCluster.METAS.get(1), FakeCluster.METAS.get(0));
+    }
+
+    @Test
+    void anAddressThatHasPassedToAnotherClusterIsSkipped() {
+        cluster.clusterId = "ours";
+        MetaGroup group = group(FakeCluster.METAS.toArray(HostPort[]::new));
         query(group);
+        time.advance(5_000);
+        HostPort reused = FakeCluster.METAS.get(0);
+        cluster.rpc.stop(reused);
+        cluster.rpc
+                .server(reused)
+                .on(
+                        AdminRpcs.CLUSTER_INFO,
+                        Access.CLIENTS,
+                        (caller, header, request, responder) -> responder.reply(new ClusterInfoResponse()
+                                .setErr(Wire.error(ErrorCode.ERR_OK))
+                                .setClusterId("theirs")
+                                .setKeys(List.of("meta_servers"))
+                                .setValues(List.of("127.0.0.1:34699"))));
 
-        assertThat(group.servers()).containsExactlyElementsOf(FakeCluster.METAS);
+        // At first, the followers still name the reused address.
+        CompletableFuture<QueryConfigResponse> refused = start(group);
+        time.advance(ClientOptions.DEFAULTS.adminTimeoutMs());
+        assertThatThrownBy(() -> ClientException.await(refused))
+                .hasMessageContaining(reused + " belongs to cluster 'theirs', but this client has used cluster 'ours'");
+        cluster.leader = FakeCluster.METAS.get(2);
+        CompletableFuture<QueryConfigResponse> query = start(group);
+        time.advance(1_000);
+
+        assertThat(query).isCompleted();
+        assertThat(cluster.rpc.sentTo(reused, AdminRpcs.QUERY_CONFIG)).isEqualTo(1);
+        assertThat(group.servers()).containsExactlyInAnyOrderElementsOf(FakeCluster.METAS);
     }
 
     @Test

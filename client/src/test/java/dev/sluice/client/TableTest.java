@@ -202,7 +202,7 @@ class TableTest {
         time.advance(ClientOptions.DEFAULTS.attemptTimeoutMs());
 
         assertThat(put).isCompleted();
-        assertThat(time.nextAtMs()).isEqualTo(Long.MAX_VALUE);
+        assertThat(time.nextAtMs()).as("only the poll of the meta servers").isGreaterThan(10_000);
     }
 
     @Test

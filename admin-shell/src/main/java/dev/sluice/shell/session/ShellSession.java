@@ -16,6 +16,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** State shared by the commands of one shell: the client, the current table and the output streams. */
 public final class ShellSession {
@@ -30,6 +31,9 @@ public final class ShellSession {
     private final InterruptSignal interruption = new InterruptSignal();
     private String tableInUse = "";
     private long epochInUse;
+    /** Kept between commands, so that they all read the epoch of one app. */
+    private @Nullable Table epochView;
+
     private boolean exited;
 
     /**
@@ -96,6 +100,7 @@ public final class ShellSession {
     public void use(String table, long epoch) {
         tableInUse = table;
         epochInUse = epoch;
+        epochView = null;
     }
 
     public long epochInUse() {
@@ -117,7 +122,10 @@ public final class ShellSession {
     /** The table in use. Throws {@link ShellFailure} if there is none. */
     public Table table() {
         Table table = client.table(requireTableName());
-        return epochInUse == 0 ? table : table.atEpoch(epochInUse);
+        if (epochInUse != 0 && epochView == null) {
+            epochView = table.atEpoch(epochInUse);
+        }
+        return epochView == null ? table : epochView;
     }
 
     public void exit() {

@@ -69,6 +69,7 @@ final class NodeQueries {
         info.put("cluster_name", identity.clusterName());
         info.put("format", identity.format().get());
         return refuseClusterInfo(ErrorCode.ERR_OK)
+                .setClusterId(state.clusterId())
                 .setKeys(new ArrayList<>(info.keySet()))
                 .setValues(new ArrayList<>(info.values()));
     }

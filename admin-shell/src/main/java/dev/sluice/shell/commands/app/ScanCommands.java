@@ -69,6 +69,7 @@ public final class ScanCommands {
         @Override
         public Integer call() {
             Table table = session.table();
+            int appId = ClientException.await(table.appId());
             int partitions = ClientException.await(table.partitionCount());
             TextTable counts = TextTable.columns("partitions", "partition_index", "row_count", "key_value_bytes");
             long totalRows = 0;
@@ -86,6 +87,11 @@ public final class ScanCommands {
                 counts.add(i, rows, bytes);
                 totalRows += rows;
                 totalBytes += bytes;
+            }
+            int lastAppId = ClientException.await(table.appId());
+            if (lastAppId != appId) {
+                throw new ShellFailure("the name '" + table.name() + "' moved from app " + appId + " to app "
+                        + lastAppId + " during the count: run count_data again");
             }
             session.print(
                     json,

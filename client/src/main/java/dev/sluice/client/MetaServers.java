@@ -1,0 +1,73 @@
+package dev.sluice.client;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.MetaLeaderDiscovery;
+import dev.sluice.wire.admin.ClusterInfoResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The meta servers that a client knows: the members that the leader last reported, the configured seeds, and the leader that a follower has
+ * named since. The client stays with the first cluster that tells its id. Thread-safe.
+ */
+final class MetaServers {
+    private final List<HostPort> seeds;
+    private List<HostPort> known;
+    private HostPort leader;
+    /** The position in {@link #known} from which the search for the leader continues. */
+    private int position;
+
+    private String clusterId = "";
+
+    MetaServers(List<HostPort> seeds) {
+        this.seeds = List.copyOf(seeds);
+        this.known = this.seeds;
+        this.leader = seeds.get(0);
+    }
+
+    synchronized List<HostPort> all() {
+        return known.contains(leader)
+                ? known
+                : Stream.concat(known.stream(), Stream.of(leader)).toList();
+    }
+
+    /** The server to ask next. */
+    synchronized HostPort leader() {
+        return leader;
+    }
+
+    synchronized void follow(HostPort named) {
+        leader = named;
+    }
+
+    /**
+     * Advances to the next server, unless another call already did. The position ignores redirects, so a follower that names a dead leader
+     * cannot keep the search from the other servers.
+     */
+    synchronized void skip(HostPort server) {
+        if (leader.equals(server)) {
+            position = (position + 1) % known.size();
+            if (known.get(position).equals(server)) {
+                position = (position + 1) % known.size();
+            }
+            leader = known.get(position);
+        }
+    }
+
+    /** Adopts a leader's list of members, or returns why the leader is of another cluster. Earlier releases tell no cluster id. */
+    synchronized Optional<String> learn(HostPort from, ClusterInfoResponse info) {
+        String told = info.getClusterId();
+        if (told != null && !clusterId.isEmpty() && !told.equals(clusterId)) {
+            return Optional.of(from + " belongs to cluster '" + told + "', but this client has used cluster '"
+                    + clusterId + "': restart the client if the cluster was replaced on purpose");
+        }
+        if (told != null) {
+            clusterId = told;
+        }
+        known = MetaLeaderDiscovery.learned(
+                info, Stream.concat(seeds.stream(), Stream.of(from)).distinct().toList());
+        position = known.indexOf(from);
+        return Optional.empty();
+    }
+}
