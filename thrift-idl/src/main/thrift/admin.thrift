@@ -194,11 +194,14 @@ struct DropAppResponse {
 struct RenameAppRequest {
     1: string oldAppName = "";
     2: string newAppName = "";
+    100: optional bool replace;      // Sluice extension: drop the app that has the new name
+    101: optional bool force;        // with replace: even if clients have written to that app
 }
 
 struct RenameAppResponse {
     1: base.WireErrorCode err = {};
     2: string hintMessage = "";
+    100: optional i32 replacedAppId; // Sluice extension: the app that was dropped
 }
 
 struct RecallAppRequest {

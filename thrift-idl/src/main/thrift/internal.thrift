@@ -217,6 +217,9 @@ struct ReplicaReport {
     20: optional list<KeptEpochReport> keptEpochs;       // of the epochs that its app's envs keep; one that is being opened is left out
     21: optional i64 needsEpochAfter;                    // from a primary that serves substitute rows until a higher epoch is committed
     30: optional i64 historySinceMs;                     // from a primary that records client writes: how far back it has them
+    40: optional i64 writeHold;                          // the directive's, once the primary has applied all writes that it accepted
+    41: optional i64 lastWriteMs;                        // with writeHold: Unix time of the partition's newest client write; 0: none
+    42: optional i64 wallMs;                             // with writeHold: the time with which the primary would stamp a write now
 }
 
 // One data directory of a node.
@@ -348,6 +351,7 @@ struct PartitionDirective {
     11: optional bool handOver;                          // the primary is to stop serving, and to report the sequence when it has
     12: list<i64> signatures;                            // one per learner, in the same order; changes each time a node becomes a learner
     13: optional CheckpointOrder checkpoint;             // to the member that writes its rows for a checkpoint of the app
+    40: optional i64 writeHold;                          // since format 8: the primary refuses client writes, and reports this id
 }
 
 struct Directives {

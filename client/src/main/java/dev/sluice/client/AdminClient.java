@@ -94,6 +94,11 @@ public final class AdminClient {
         ClientException.await(async.renameApp(oldName, newName));
     }
 
+    /** Gives an app the name of another one, and drops that. See {@link AsyncAdminClient#replaceApp}. */
+    public OptionalInt replaceApp(String name, String replacedName, boolean force) {
+        return ClientException.await(async.replaceApp(name, replacedName, force));
+    }
+
     /** Lists the apps with the given status, ordered by id. {@code AS_INVALID} matches every status. */
     public List<AppInfo> listApps(AppStatus status) {
         return ClientException.await(async.listApps(status));

@@ -35,6 +35,7 @@ import dev.sluice.wire.admin.UpdateAppEnvResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -102,6 +103,21 @@ record AppRequests(AdminCalls calls) {
                         RenameAppResponse::getErr,
                         RenameAppResponse::getHintMessage)
                 .thenAccept(reply -> {});
+    }
+
+    CompletableFuture<OptionalInt> replaceApp(String name, String replacedName, boolean force) {
+        return calls.callOnce(
+                        "replace app '" + replacedName + "' with '" + name + "'",
+                        AdminRpcs.RENAME_APP,
+                        new RenameAppRequest()
+                                .setOldAppName(name)
+                                .setNewAppName(replacedName)
+                                .setReplace(true)
+                                .setForce(force),
+                        RenameAppResponse::getErr,
+                        RenameAppResponse::getHintMessage)
+                .thenApply(reply ->
+                        reply.isSetReplacedAppId() ? OptionalInt.of(reply.getReplacedAppId()) : OptionalInt.empty());
     }
 
     CompletableFuture<List<AppInfo>> listApps(ListAppsRequest request) {

@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
  * immediately. {@link AdminClient} is the blocking equivalent.
  *
  * <p>Requests to the meta leader are retried, following leader changes, for up to {@link ClientOptions#adminTimeoutMs}. Non-idempotent
- * requests ({@link #createApp} with {@code failIfExists}, {@link #dropApp}, {@link #recallApp}, {@link #renameApp}, {@link
+ * requests ({@link #createApp} with {@code failIfExists}, {@link #dropApp}, {@link #recallApp}, {@link #renameApp}, {@link #replaceApp}, {@link
  * #startManualCompaction}, {@link #startBulkLoad}, {@link #forecastBulkLoad}, {@link #rollbackBulkLoad}, {@link #publishBulkLoad}, {@link #controlBulkLoad}) are not
  * retried if they may have been executed. They get that timeout twice: once to find the leader and once for the reply. Requests to a
  * specific server are sent once and time out after {@link ClientOptions#timeoutMs}.
@@ -160,6 +160,19 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<Void> renameApp(String oldName, String newName) {
         return apps.renameApp(oldName, newName);
+    }
+
+    /**
+     * Drops the app {@code replacedName} and gives its name to the app {@code name}, in one step. The name keeps its access lists, its
+     * checkpoint schedule and its checkpoints. Returns the id of the dropped app, which can be recalled; empty if no app had the name.
+     *
+     * <p>Fails like {@link #renameApp}; with {@code ERR_BUSY} if either app has a load or a checkpoint in progress; with {@code
+     * ERR_INVALID_STATE} if clients could not read the new app, or if they may have written to the replaced app since the new one was created.
+     *
+     * @param force replaces the app despite such writes, which the new app lacks
+     */
+    public CompletableFuture<OptionalInt> replaceApp(String name, String replacedName, boolean force) {
+        return apps.replaceApp(name, replacedName, force);
     }
 
     /** Lists the apps with the given status, ordered by id. {@code AS_INVALID} matches every status. */

@@ -71,6 +71,7 @@ class AsyncAdminClientTest {
                 new Call("dropApp", admin -> admin.dropApp("orders", 0)),
                 new Call("recallApp", admin -> admin.recallApp(FakeCluster.APP_ID, "")),
                 new Call("renameApp", admin -> admin.renameApp("orders", "sales")),
+                new Call("replaceApp", admin -> admin.replaceApp("orders", "sales", false)),
                 new Call("listApps", admin -> admin.listApps(AppStatus.AS_INVALID)),
                 new Call(
                         "listApps",

@@ -11,12 +11,14 @@ import dev.sluice.meta.node.GuardianDriver;
 import dev.sluice.meta.node.MassFailureFreeze;
 import dev.sluice.meta.node.NodeRegistry;
 import dev.sluice.meta.node.PrimaryReadiness;
+import dev.sluice.meta.node.WriteHolds;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,11 @@ record LeaderPartitionAdmin(
     @Override
     public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
         return primaries.whenServed(appId, waitMs);
+    }
+
+    @Override
+    public <R> CompletableFuture<R> whileWritesHeld(int appId, Function<WriteHolds.Hold, CompletableFuture<R>> action) {
+        return registry.directives().writeHolds().during(appId, action);
     }
 
     @Override

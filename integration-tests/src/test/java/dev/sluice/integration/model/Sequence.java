@@ -2,6 +2,7 @@ package dev.sluice.integration.model;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.fileset.FileSetLocation;
@@ -397,8 +398,13 @@ final class Sequence {
         int index = random.nextBoolean() ? checkpoints.size() - 1 : random.nextInt(checkpoints.size());
         Checkpoint checkpoint = checkpoints.get(index);
         partitions = random.nextInt(4) == 0 ? random.nextInt(1, 4) : checkpoint.partitions();
-        steps.add("drop, and restore checkpoint " + index + " with " + partitions + " partitions");
-        admin.dropApp(app, 1);
+        boolean replaces = kinds.nextBoolean();
+        steps.add("restore checkpoint " + index + " with " + partitions + " partitions, "
+                + (replaces ? "then replace the app" : "after a drop"));
+        String before = app;
+        if (!replaces) {
+            admin.dropApp(app, 1);
+        }
         app = "seed" + seed + "step" + steps.size();
         CheckpointSource source = partitions == checkpoint.partitions()
                 ? checkpoint.source()
@@ -408,9 +414,25 @@ final class Sequence {
         history.clear();
         awaitLoad(BulkLoadStatus.BLS_SUCCEED);
         eventually().until(() -> !admin.app(app).getEnvs().containsKey("replica.deny_client_request"));
+        if (replaces) {
+            replace(before);
+        }
         model = new AppModel(keptMax, checkpoint.contents());
         generationIds.clear();
         times.clear();
+    }
+
+    /** The restored app takes the name of the app that the client has used so far. */
+    private void replace(String name) {
+        String restored = app;
+        app = name;
+        boolean hasWrites = kinds.nextBoolean();
+        if (hasWrites) {
+            write(kinds);
+            assertThatThrownBy(() -> admin.replaceApp(restored, name, false))
+                    .hasMessageContaining("a client wrote to app");
+        }
+        assertThat(admin.replaceApp(restored, name, hasWrites)).isPresent();
     }
 
     private void compact() {

@@ -15,6 +15,8 @@ import java.util.Set;
 enum AdminOperation {
     RENAME,
     SWAP_NAMES,
+    REPLACE_ANOTHER_APP,
+    BE_REPLACED,
     DROP,
     DROP_AND_RECALL,
     DROP_AND_REUSE_NAME,
@@ -71,7 +73,7 @@ enum AdminOperation {
     /** Runs before the load or checkpoint starts. */
     void prepare(Operator operator) {
         switch (this) {
-            case SWAP_NAMES -> operator.create("other");
+            case SWAP_NAMES, REPLACE_ANOTHER_APP, BE_REPLACED -> operator.create("other");
             case REPLICAS_1_TO_3, DRAIN_ONLY_REPLICA -> {
                 ok(operator.setReplicaCount(1));
                 operator.scenario.awaitHealthy();
@@ -105,6 +107,11 @@ enum AdminOperation {
                 ok(operator.rename(name, "swapping"));
                 ok(operator.rename("other", name));
                 yield operator.rename("swapping", "other");
+            }
+            case REPLACE_ANOTHER_APP -> operator.replace(name, "other", false);
+            case BE_REPLACED -> {
+                String error = operator.replace("other", name, false);
+                yield error.equals(Operator.OK) ? operator.recall("recalled") : error;
             }
             case DROP -> operator.drop(DAY_SECONDS);
             case DROP_AND_RECALL -> {
@@ -197,7 +204,7 @@ enum AdminOperation {
     /** Whether the manual says that the cluster accepts the operation. */
     boolean isAcceptedIn(RunState state) {
         return switch (this) {
-            case START_LOAD, ROLL_BACK -> state == RunState.CHECKPOINT_CLEANING_UP;
+            case START_LOAD, ROLL_BACK, REPLACE_ANOTHER_APP, BE_REPLACED -> state == RunState.CHECKPOINT_CLEANING_UP;
             case START_CHECKPOINT -> state == RunState.CHECKPOINT_CLEANING_UP || state == RunState.HELD;
             case PUBLISH_LOAD -> state == RunState.HELD;
             case PAUSE_LOAD -> state == RunState.READING_MANIFESTS || state == RunState.DOWNLOADING;

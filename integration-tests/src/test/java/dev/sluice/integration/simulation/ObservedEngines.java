@@ -161,6 +161,11 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         }
 
         @Override
+        public long lastWriteMs() {
+            return engine.lastWriteMs();
+        }
+
+        @Override
         public int removeExpired(List<byte[]> keys, int expiryNow) {
             return engine.removeExpired(keys, expiryNow);
         }

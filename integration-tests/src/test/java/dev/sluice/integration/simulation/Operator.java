@@ -233,6 +233,13 @@ final class Operator {
         return scenario.ask(AdminRpcs.RENAME_APP, new RenameAppRequest(from, to), reply -> reply.getErr());
     }
 
+    String replace(String name, String replacedName, boolean force) {
+        return scenario.ask(
+                AdminRpcs.RENAME_APP,
+                new RenameAppRequest(name, replacedName).setReplace(true).setForce(force),
+                reply -> reply.getErr());
+    }
+
     void create(String name) {
         new Administrator(cluster).createApp(name, 1, Map.of());
     }

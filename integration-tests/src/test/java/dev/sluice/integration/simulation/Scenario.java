@@ -85,7 +85,11 @@ final class Scenario {
     }
 
     void recall() {
-        RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName("");
+        recallAs("");
+    }
+
+    void recallAs(String name) {
+        RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName(name);
         assertThat(ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr())).isEqualTo("ERR_OK");
     }
 

@@ -221,7 +221,7 @@ final class OldClusterTest {
         app.write(puts, deletes);
     }
 
-    /** The first call sets the schedule. Each restored app is dropped, and expires a week later. */
+    /** The first call sets the schedule. In turn, the restored app is dropped or replaces the original. A dropped app expires a week later. */
     private void restoreScheduledCheckpoint(int day) {
         Checkpoints checkpoints = cluster.admin().checkpoints();
         String backups = cluster.store().resolve("backups").toString();
@@ -249,7 +249,14 @@ final class OldClusterTest {
         ModeledApp restored = new ModeledApp(cluster, name, merged.expected());
         restored.awaitLoad();
         restored.verify();
-        cluster.admin().dropApp(name, 0);
+        if (day / CHECKPOINT_EVERY_DAYS % 2 == 0) {
+            cluster.admin().dropApp(name, 0);
+            return;
+        }
+        cluster.admin().replaceApp(name, merged.name(), false);
+        merged = new ModeledApp(cluster, merged.name(), merged.expected());
+        loaded.put(LoadMode.MERGE, merged);
+        merged.verify();
     }
 
     /** Overwrites one row of many. Its old value leaves the disks only when the small file with the new value has grown old. */

@@ -77,7 +77,8 @@ public final class AdminHandlers {
                         apps::recall,
                         AppCommands::refuseRecall,
                         (reply, waitMs) -> care.whenServed(reply.getInfo().getAppId(), waitMs))
-                .write(AdminRpcs.RENAME_APP, apps::rename, AppCommands::refuseRename)
+                .runAsync(
+                        AdminRpcs.RENAME_APP, new AppReplacement(leader, apps, care)::rename, AppCommands::refuseRename)
                 .write(AdminRpcs.UPDATE_APP_ENV, EnvCommands::update, EnvCommands::refuse)
                 .readFor(
                         AdminRpcs.LIST_APPS,

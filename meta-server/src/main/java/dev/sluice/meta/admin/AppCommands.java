@@ -26,7 +26,6 @@ import dev.sluice.wire.admin.DropAppRequest;
 import dev.sluice.wire.admin.DropAppResponse;
 import dev.sluice.wire.admin.RecallAppRequest;
 import dev.sluice.wire.admin.RecallAppResponse;
-import dev.sluice.wire.admin.RenameAppRequest;
 import dev.sluice.wire.admin.RenameAppResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,10 +66,6 @@ final class AppCommands {
         return new RecallAppResponse().setErr(Wire.error(error)).setInfo(new AppInfo());
     }
 
-    Command<RenameAppResponse> rename(RenameAppRequest request) {
-        return (state, wallMs) -> decideRename(state, request.getOldAppName(), request.getNewAppName());
-    }
-
     static RenameAppResponse refuseRename(ErrorCode error) {
         return new RenameAppResponse().setErr(Wire.error(error)).setHintMessage("");
     }
@@ -85,13 +80,14 @@ final class AppCommands {
             // Clients retry. The retention period must not start at a time that no second clock confirms.
             return Decision.reply(refuseDrop(ErrorCode.ERR_SERVICE_NOT_ACTIVE));
         }
+        return Decision.record(refuseDrop(ErrorCode.ERR_OK), dropRecord(app.get(), options.getReserveSeconds()));
+    }
+
+    /** Drops the app, and keeps it for {@code reserveSeconds}, or for the configured time if that is not positive. */
+    AppDropped dropRecord(App app, long reserveSeconds) {
         long nowSecond = clock.laterMs() / 1000;
-        long holdSeconds = options.getReserveSeconds() > 0
-                ? options.getReserveSeconds()
-                : config.get(AdminOptions.HOLD_SECONDS_FOR_DROPPED_APP);
-        long expireSecond = nowSecond + Math.min(holdSeconds, Long.MAX_VALUE - nowSecond);
-        return Decision.record(
-                refuseDrop(ErrorCode.ERR_OK), new AppDropped(app.get().id(), nowSecond, expireSecond));
+        long holdSeconds = reserveSeconds > 0 ? reserveSeconds : config.get(AdminOptions.HOLD_SECONDS_FOR_DROPPED_APP);
+        return new AppDropped(app.id(), nowSecond, nowSecond + Math.min(holdSeconds, Long.MAX_VALUE - nowSecond));
     }
 
     private Decision<RecallAppResponse> decideRecall(MetaState state, int appId, String wantedName) {
@@ -186,7 +182,7 @@ final class AppCommands {
         }
     }
 
-    private static Decision<RenameAppResponse> decideRename(MetaState state, String oldName, String newName) {
+    static Decision<RenameAppResponse> decideRename(MetaState state, String oldName, String newName) {
         Optional<App> app = state.findApp(oldName);
         if (app.isEmpty()) {
             return Decision.reply(refuseRename(ErrorCode.ERR_APP_NOT_EXIST)

@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
@@ -90,7 +91,8 @@ public final class AppCreation {
                         new TreeMap<>(options.getEnvs()),
                         options.isIsStateful(),
                         options.isAtomicIdempotent(),
-                        wallMs / 1000));
+                        wallMs / 1000,
+                        state.format() >= AppRecord.REPLACE_SINCE ? wallMs : 0));
     }
 
     private Optional<String> findProblem(CreateAppOptions options) {

@@ -4,12 +4,14 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Move;
+import dev.sluice.meta.node.WriteHolds;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,9 @@ public interface PartitionAdmin {
 
     /** Completes when all partitions of the app are served, or after {@code waitMs}. */
     CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs);
+
+    /** See {@link WriteHolds#during}. Thread-safe. */
+    <R> CompletableFuture<R> whileWritesHeld(int appId, Function<WriteHolds.Hold, CompletableFuture<R>> action);
 
     /** True while a new leader waits for its known nodes to register, so a node that is not alive now may be shortly. */
     boolean awaitsNodes();

@@ -32,7 +32,12 @@ final class DirectiveFactory {
 
     /** Empty for an unknown partition. In particular, the node must not be told to delete it. */
     Optional<PartitionDirective> directiveFor(
-            MetaState state, Learners learners, PendingHandovers handOvers, Gpid gpid, HostPort node) {
+            MetaState state,
+            Learners learners,
+            PendingHandovers handOvers,
+            WriteHolds holds,
+            Gpid gpid,
+            HostPort node) {
         if (state.isExpired(gpid.appId())) {
             return Optional.of(removalDirective(gpid));
         }
@@ -69,6 +74,9 @@ final class DirectiveFactory {
                 loads.findDirective(state, gpid).ifPresent(directive::setLoad);
                 directive.setSequence(handOvers.sequence(gpid));
                 directive.setHandOver(handOvers.isRequested(gpid));
+                if (holds.idOf(app.id()) != 0) {
+                    directive.setWriteHold(holds.idOf(app.id()));
+                }
             }
         }
         if (configuration.hasMember(node)) {

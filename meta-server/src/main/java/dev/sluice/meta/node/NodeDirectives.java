@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends partition directives to the nodes. Directives derive from the meta state and from the learners and pending handovers, which are not
+ * Sends partition directives to the nodes. Directives derive from the meta state and from the learners, pending handovers and write holds, which are not
  * journaled and start empty under each leader. Confined to the leader's event loop.
  */
 public final class NodeDirectives {
@@ -29,6 +29,7 @@ public final class NodeDirectives {
     private final DirectiveFactory factory;
     private final Map<HostPort, NodeSession> sessions;
     private final BiPredicate<NodeSession, MetaState> isLive;
+    private final WriteHolds writeHolds;
     private Learners learners = new Learners(0);
     private PendingHandovers handOvers = new PendingHandovers(0);
     /** 0 while this server does not lead. */
@@ -53,6 +54,11 @@ public final class NodeDirectives {
         this.factory = factory;
         this.sessions = sessions;
         this.isLive = isLive;
+        this.writeHolds = new WriteHolds(loop, leader, this::refresh);
+    }
+
+    public WriteHolds writeHolds() {
+        return writeHolds;
     }
 
     void onLeading(long newTerm) {
@@ -63,6 +69,7 @@ public final class NodeDirectives {
 
     void onLeadershipLost() {
         term = 0;
+        writeHolds.clear();
         learners = new Learners(0);
     }
 
@@ -181,7 +188,7 @@ public final class NodeDirectives {
 
         @Override
         public Function<Gpid, Optional<PartitionDirective>> directiveFor() {
-            return gpid -> factory.directiveFor(listings.state(), learners, handOvers, gpid, node);
+            return gpid -> factory.directiveFor(listings.state(), learners, handOvers, writeHolds, gpid, node);
         }
     }
 }

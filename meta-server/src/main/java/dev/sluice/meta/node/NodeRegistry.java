@@ -83,6 +83,7 @@ public final class NodeRegistry implements StateListener {
                 new DirectiveFactory(options.minReplicaCount(), loads, checkpoints),
                 sessions,
                 (session, state) -> livenessByNode.of(session, state) == NodeLiveness.LIVE);
+        listeners.add(directives.writeHolds());
     }
 
     private void onLivenessChanged(HostPort node) {

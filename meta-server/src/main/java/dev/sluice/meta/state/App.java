@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Collections;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
  * @param createdSecond Unix time
  * @param droppedSecond Unix time; 0 while the app is available
  * @param expireSecond Unix time at which a dropped app is purged; 0 while the app is available
+ * @param createdMs Unix time; 0 if the app was created before format version 8, or recovered from its replicas
  */
 public record App(
         int id,
@@ -30,7 +32,8 @@ public record App(
         boolean atomicIdempotent,
         long createdSecond,
         long droppedSecond,
-        long expireSecond) {
+        long expireSecond,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long createdMs) {
     public App {
         envs = Collections.unmodifiableSortedMap(new TreeMap<>(envs));
     }
@@ -57,7 +60,8 @@ public record App(
                 atomicIdempotent,
                 createdSecond,
                 atSecond,
-                untilSecond);
+                untilSecond,
+                createdMs);
     }
 
     App recalledAs(String newName) {
@@ -73,7 +77,8 @@ public record App(
                 atomicIdempotent,
                 createdSecond,
                 0,
-                0);
+                0,
+                createdMs);
     }
 
     App renamed(String newName) {
@@ -106,6 +111,7 @@ public record App(
                 newAtomicIdempotent,
                 createdSecond,
                 droppedSecond,
-                expireSecond);
+                expireSecond,
+                createdMs);
     }
 }

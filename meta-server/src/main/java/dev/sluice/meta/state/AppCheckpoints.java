@@ -87,6 +87,18 @@ public record AppCheckpoints(
         return new AppCheckpoints(appId, known, changed, changed == null ? 0 : takenAtMs);
     }
 
+    /** Adds the checkpoints of a replaced app, and takes its schedule if it has one. */
+    AppCheckpoints inheriting(AppCheckpoints replaced) {
+        AppCheckpoints next = replaced.schedule == null
+                ? this
+                : withSchedule(null).withSchedule(replaced.schedule).takenAt(replaced.takenAtMs);
+        return next.with(
+                Stream.concat(next.made.stream(), replaced.made.stream().map(Checkpoint::inherited))
+                        .sorted(Comparator.comparingLong(Checkpoint::epoch))
+                        .skip(Math.max(0, made.size() + replaced.made.size() - MADE_MAX))
+                        .toList());
+    }
+
     AppCheckpoints takenAt(long ms) {
         return new AppCheckpoints(appId, made, schedule, ms);
     }

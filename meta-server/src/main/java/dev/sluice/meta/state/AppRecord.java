@@ -1,5 +1,6 @@
 package dev.sluice.meta.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.common.Gpid;
 import java.util.Collections;
@@ -9,6 +10,9 @@ import java.util.TreeMap;
 
 /** Journal records that change one app. */
 public sealed interface AppRecord extends MetaRecord {
+    /** The format version that lets one app replace another under its name. */
+    int REPLACE_SINCE = 8;
+
     int appId();
 
     /** Creates an app with unconfigured partitions. */
@@ -22,10 +26,30 @@ public sealed interface AppRecord extends MetaRecord {
             SortedMap<String, String> envs,
             boolean stateful,
             boolean atomicIdempotent,
-            long atSecond)
+            long atSecond,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long atMs)
             implements AppRecord {
         public AppCreated {
             envs = Collections.unmodifiableSortedMap(new TreeMap<>(envs));
+        }
+
+        /** Creates a record without the exact time. */
+        public AppCreated(
+                int appId,
+                String name,
+                String type,
+                int partitionCount,
+                int maxReplicaCount,
+                SortedMap<String, String> envs,
+                boolean stateful,
+                boolean atomicIdempotent,
+                long atSecond) {
+            this(appId, name, type, partitionCount, maxReplicaCount, envs, stateful, atomicIdempotent, atSecond, 0);
+        }
+
+        @Override
+        public int since() {
+            return atMs == 0 ? AppRecord.super.since() : REPLACE_SINCE;
         }
 
         @Override
@@ -42,7 +66,8 @@ public sealed interface AppRecord extends MetaRecord {
                     atomicIdempotent,
                     atSecond,
                     0,
-                    0));
+                    0,
+                    atMs));
             for (int index = 0; index < partitionCount; index++) {
                 next = next.withPartition(Partition.unconfigured(new Gpid(appId, index)));
             }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param isScheduled whether a schedule started it and controls its retention
  * @param isGivenUp whether its files are being deleted
  * @param damage why the last verification found it corrupt; null if it did not
+ * @param isInherited whether it holds the rows of an app that this one has replaced
  */
 public record Checkpoint(
         long epoch,
@@ -25,7 +26,8 @@ public record Checkpoint(
         long endedAtMs,
         boolean isScheduled,
         boolean isGivenUp,
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String damage) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String damage,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isInherited) {
     static Checkpoint of(CheckpointRun run) {
         return new Checkpoint(
                 run.epoch(),
@@ -36,7 +38,8 @@ public record Checkpoint(
                 run.endedAtMs(),
                 run.isScheduled(),
                 false,
-                null);
+                null,
+                false);
     }
 
     /** Ignores the path: epochs come from one clock, so the same epoch under another path is a copy or an alias. */
@@ -46,14 +49,19 @@ public record Checkpoint(
 
     /** A copy that is no longer subject to a schedule's retention. */
     Checkpoint released() {
-        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, false, isGivenUp, damage);
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, false, isGivenUp, damage, isInherited);
     }
 
     Checkpoint markedForDeletion() {
-        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, true, damage);
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, true, damage, isInherited);
+    }
+
+    Checkpoint inherited() {
+        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, isGivenUp, damage, true);
     }
 
     Checkpoint withDamage(@Nullable String found) {
-        return new Checkpoint(epoch, provider, root, appName, atMs, endedAtMs, isScheduled, isGivenUp, found);
+        return new Checkpoint(
+                epoch, provider, root, appName, atMs, endedAtMs, isScheduled, isGivenUp, found, isInherited);
     }
 }

@@ -156,6 +156,21 @@ public sealed interface CheckpointRecord extends MetaRecord {
         }
     }
 
+    /** Moves the schedule and the checkpoints of a replaced app to its successor, so that the retention continues. */
+    @JsonTypeName("saves_inherited")
+    record CheckpointsInherited(int appId, int replacedAppId) implements CheckpointRecord {
+        @Override
+        public int since() {
+            return AppRecord.REPLACE_SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withAppCheckpoints(state.checkpointsOf(appId).inheriting(state.checkpointsOf(replacedAppId)))
+                    .withAppCheckpoints(AppCheckpoints.none(replacedAppId));
+        }
+    }
+
     /** Marks checkpoints for deletion. No new reader may start on them. */
     @JsonTypeName("saves_given_up")
     record CheckpointsMarkedForDeletion(int appId, List<Long> epochs) implements CheckpointRecord {

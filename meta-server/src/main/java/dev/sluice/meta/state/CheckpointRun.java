@@ -50,6 +50,8 @@ public record CheckpointRun(
     /** A copy that is incremental to the newest complete checkpoint with the same provider, root and app name, if any. */
     public CheckpointRun onTopOf(AppCheckpoints older) {
         long parent = older.complete().stream()
+                // The replaced app may have had another partition count.
+                .filter(checkpoint -> !checkpoint.isInherited())
                 .filter(checkpoint -> checkpoint.provider().equals(provider)
                         && checkpoint.root().equals(root)
                         && checkpoint.appName().equals(appName))

@@ -9,6 +9,7 @@ import dev.sluice.meta.guardian.NodeCapacity;
 import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
+import dev.sluice.meta.node.WriteHolds;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Node status set by the test, and moves that are never executed. */
@@ -105,6 +107,11 @@ final class FakePartitionAdmin implements PartitionAdmin {
     @Override
     public CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs) {
         return served;
+    }
+
+    @Override
+    public <R> CompletableFuture<R> whileWritesHeld(int appId, Function<WriteHolds.Hold, CompletableFuture<R>> action) {
+        throw new UnsupportedOperationException("there are no primaries to hold writes");
     }
 
     @Override

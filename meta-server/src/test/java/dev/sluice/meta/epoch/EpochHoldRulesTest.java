@@ -73,6 +73,6 @@ class EpochHoldRulesTest {
     }
 
     private App app() {
-        return new App(1, "orders", "pegasus", AppStatus.AVAILABLE, 1, 1, envs, true, false, 0, 0, 0);
+        return new App(1, "orders", "pegasus", AppStatus.AVAILABLE, 1, 1, envs, true, false, 0, 0, 0, 0);
     }
 }

@@ -98,13 +98,14 @@ class JournalEntryTest {
             new CheckpointRecord.CheckpointsMarkedForDeletion(1001, List.of(5100L)),
             new CheckpointRecord.CheckpointsDeleted(1001, List.of(5100L)),
             new CheckpointRecord.ScheduleSet(1001, null),
-            new CheckpointRecord.CheckpointStarted(CheckpointRun.begun(
-                            1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
-                    .onTopOf(new AppCheckpoints(
-                            1001,
-                            List.of(new Checkpoint(5400, "local", "backups", "users", 5400, 5500, true, false, null)),
-                            null,
-                            0))),
+            new CheckpointRecord.CheckpointStarted(
+                    CheckpointRun.begun(1001, 5600, "local", "backups", "/backups/5600/users", "users", 5600)
+                            .onTopOf(new AppCheckpoints(
+                                    1001,
+                                    List.of(new Checkpoint(
+                                            5400, "local", "backups", "users", 5400, 5500, true, false, null, false)),
+                                    null,
+                                    0))),
             new CheckpointRecord.CheckpointEnded(1001, 5600, 5700, "the store is full", 0, 0),
             new LoadRecord.LoadStarted(new LoadPlan(
                     5800, 1001, new LoadSource("local", "r", "c", "users"), 1, 0, "checksum", 2, -3, 5800, null, null)),
@@ -220,7 +221,9 @@ class JournalEntryTest {
             new LoadRecord.LoadChanged(
                     1001,
                     9960,
-                    new LoadChange.LiveRowsCounted(new LiveRowCount(5, List.of(new LiveRowCount.Drop(400, 2))))));
+                    new LoadChange.LiveRowsCounted(new LiveRowCount(5, List.of(new LiveRowCount.Drop(400, 2))))),
+            new AppRecord.AppCreated(1002, "users_new", "pegasus", 2, 3, new TreeMap<>(), true, false, 10, 10_001),
+            new CheckpointRecord.CheckpointsInherited(1002, 1001));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -263,7 +266,7 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
-            if (record.toString().contains("Export[")) {
+            if (record.toString().matches(".*(Export\\[|appId=1002).*")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(8);
                 continue;
             }

@@ -31,6 +31,7 @@ final class ClientWrites {
     private final AtomicBoolean inboxScheduled = new AtomicBoolean();
     private final Map<Long, PendingClientWrite> unanswered = new HashMap<>();
     private long lastToken;
+    private long hold;
 
     /** A write queued for the loop. For an atomic operation, {@code rows} is empty. */
     private record Incoming(List<RowChange> rows, PendingClientWrite writer) {}
@@ -65,7 +66,7 @@ final class ClientWrites {
         while (next != null) {
             PendingClientWrite writer = next.writer();
             AtomicWrite operation = writer.operation();
-            if (replica.isClosed()) {
+            if (replica.isClosed() || hold != 0) {
                 writer.refuse(ErrorCode.ERR_INVALID_STATE);
             } else {
                 long token = expect(writer);
@@ -101,6 +102,20 @@ final class ClientWrites {
         }
         replica.perform(replica.role()
                 .onMark(expect(new PendingClientWrite(null, done)), mark, loop.nowMs(), timeMs.getAsLong() * 1000));
+    }
+
+    /** Refuses client writes, which clients retry, until the id is 0 again. */
+    void setHold(long id) {
+        hold = id;
+    }
+
+    /** The time with which a write would be stamped now. */
+    long wallMs() {
+        return timeMs.getAsLong();
+    }
+
+    long hold() {
+        return hold;
     }
 
     /** True if no write or mark is queued or being replicated. */

@@ -105,7 +105,7 @@ public final class Replica {
         loads = services.loads().attach(target);
         loadDispatcher = new LoadDispatcher(storage, roleDriver, historyKeeper, loads);
 
-        reporter = new Reporter(storage, roleDriver, replicator.lineage(), loads, maintenance, storedEpochs, onReport);
+        reporter = new Reporter(storage, roleDriver, replicator, loads, maintenance, storedEpochs, onReport);
         loop.schedule(TICK_MS, this::tick);
     }
 
@@ -277,6 +277,8 @@ public final class Replica {
             return;
         }
         lastDirective = directive;
+        replicator.writes().setHold(directive.getWriteHold());
+        reportWriteHold();
         committedReads.refresh();
         storedEpochs.onEnvs(directive.getApp().getEnvs());
         RoleName role = roleDriver.role().name();
@@ -331,7 +333,14 @@ public final class Replica {
         committedReads.refresh();
         storedEpochs.onTick(scrubCompletedMs());
         storage.health().onTick();
+        reportWriteHold();
         requests.onTick(loop().nowMs());
+    }
+
+    private void reportWriteHold() {
+        if (replicator.writes().hold() != 0) {
+            reportChanged();
+        }
     }
 
     // ---- Events from one part to the parts that are assembled after it

@@ -25,6 +25,7 @@ public final class Reporter {
     private final ReplicaStorage storage;
     private final RecentMutations recentMutations;
     private final Lineage lineage;
+    private final ClientWrites writes;
     private final EngineSlot slot;
     private final ReplicaLoads loads;
     private final ReplicaMaintenance maintenance;
@@ -36,7 +37,7 @@ public final class Reporter {
     Reporter(
             ReplicaStorage storage,
             RoleDriver replica,
-            Lineage lineage,
+            Replicator replicator,
             ReplicaLoads loads,
             ReplicaMaintenance maintenance,
             StoredEpochs storedEpochs,
@@ -45,7 +46,8 @@ public final class Reporter {
         this.slot = storage.slot();
         this.recentMutations = replica.recentMutations();
         this.replica = replica;
-        this.lineage = lineage;
+        this.lineage = replicator.lineage();
+        this.writes = replicator.writes();
         this.loads = loads;
         this.maintenance = maintenance;
         this.storedEpochs = storedEpochs;
@@ -96,12 +98,21 @@ public final class Reporter {
                 && slot.engine().history().isRecording()) {
             report.setHistorySinceMs(slot.engine().history().sinceMs());
         }
+        if (writes.hold() != 0 && status.serving() && hasAppliedAllWrites()) {
+            report.setWriteHold(writes.hold())
+                    .setLastWriteMs(slot.engine().lastWriteMs())
+                    .setWallMs(writes.wallMs());
+        }
         report.setCheckpoint(maintenance.checkpoint().report());
         if (!storedEpochs.reports().isEmpty()) {
             report.setKeptEpochs(storedEpochs.reports());
         }
         slot.epochs().substituteAfter().ifPresent(report::setNeedsEpochAfter);
         return report;
+    }
+
+    private boolean hasAppliedAllWrites() {
+        return writes.isIdle() && !slot.isVacant() && slot.appliedDecree() >= recentMutations.prepared();
     }
 
     /** The last ended epoch, or 0 while an unapplied mutation may end a later one, so that no outdated epoch is reported. */

@@ -16,6 +16,9 @@ public interface EngineStatus {
     /** Id of the last published load, durable or not; 0 for none. */
     long publishedLoadId();
 
+    /** Unix time of the newest client write; 0 for none. Servers before format version 8 did not record it. */
+    long lastWriteMs();
+
     /** The state of the write history, durable or not. */
     WriteHistory history();
 

@@ -57,6 +57,8 @@ final class RocksDatabase implements AutoCloseable {
         EPOCH,
         /** Rows written since the last generation switch. */
         WRITES_SINCE_SWITCH,
+        /** Time of the newest client write. */
+        LAST_WRITE,
         /** Trigger and completion time of the last manual compaction. */
         COMPACTED_FOR,
         COMPACTED_AT;

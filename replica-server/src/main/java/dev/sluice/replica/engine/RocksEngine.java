@@ -53,6 +53,7 @@ final class RocksEngine implements Engine {
     private volatile long publishedLoadId;
     private volatile long epoch;
     private volatile long writesSinceSwitch;
+    private volatile long lastWriteMs;
     private volatile CompactionMark lastCompaction;
 
     private RocksEngine(Path directory, RocksDatabase database, Supplier<RocksSettings> settings, StepListener steps)
@@ -64,6 +65,7 @@ final class RocksEngine implements Engine {
         publishedLoadId = database.read(Fact.PUBLISHED_LOAD);
         epoch = database.read(Fact.EPOCH);
         writesSinceSwitch = database.read(Fact.WRITES_SINCE_SWITCH);
+        lastWriteMs = database.read(Fact.LAST_WRITE);
         lastCompaction = new CompactionMark(database.read(Fact.COMPACTED_FOR), database.read(Fact.COMPACTED_AT));
         generations = new Generations(directory, database, publishedLoadId);
         HistoryStore history = new HistoryStore(database, appliedDecree);
@@ -107,6 +109,11 @@ final class RocksEngine implements Engine {
     @Override
     public long publishedLoadId() {
         return publishedLoadId;
+    }
+
+    @Override
+    public long lastWriteMs() {
+        return lastWriteMs;
     }
 
     @Override
@@ -192,6 +199,10 @@ final class RocksEngine implements Engine {
             if (counts) {
                 database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
             }
+            boolean isNewest = !rows.isEmpty() && timeMs > lastWriteMs;
+            if (isNewest) {
+                database.put(batch, Fact.LAST_WRITE, timeMs);
+            }
             if (history().isRecording() && !rows.isEmpty()) {
                 pin.get().history().writeRows(batch, decree, timeMs, rows);
             } else {
@@ -199,6 +210,9 @@ final class RocksEngine implements Engine {
             }
             if (counts) {
                 writesSinceSwitch = writes;
+            }
+            if (isNewest) {
+                lastWriteMs = timeMs;
             }
             pin.get().ingestion().onWritten(rows);
             appliedDecree = decree;

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -144,8 +145,8 @@ public final class AppCommands {
 
     @Command(
             name = "rename",
-            description = "Renames an app.",
-            footer = {"Example: rename orders orders_of_today"})
+            description = "Renames an app. With --replace, it takes the place of the app that has the new name.",
+            footer = {"Example: rename orders orders_of_today", "Example: rename users_restored users --replace"})
     private static final class Rename extends SessionCommand {
         @Parameters(index = "0", paramLabel = "<old_name>", description = "Current name of the app.")
         private String oldName;
@@ -153,10 +154,33 @@ public final class AppCommands {
         @Parameters(index = "1", paramLabel = "<new_name>", description = "New name of the app.")
         private String newName;
 
+        @Option(
+                names = "--replace",
+                description =
+                        "Drop the app that has the new name, in the same step. The name keeps its access lists and its checkpoint schedule.")
+        private boolean replace;
+
+        @Option(
+                names = "--force",
+                description =
+                        "With --replace: even if clients have written to the replaced app since this one was created.")
+        private boolean force;
+
         @Override
         public Integer call() {
-            session.admin().renameApp(oldName, newName);
-            session.printMessage(json, "rename app \"" + oldName + "\" to \"" + newName + "\" succeed");
+            String message = "rename app \"" + oldName + "\" to \"" + newName + "\" succeed";
+            if (replace) {
+                OptionalInt dropped = session.admin().replaceApp(oldName, newName, force);
+                if (dropped.isPresent()) {
+                    message += "; the replaced app is dropped, and 'recall " + dropped.getAsInt() + " " + oldName
+                            + "' brings it back";
+                }
+            } else if (force) {
+                throw new ShellFailure("--force has no effect without --replace");
+            } else {
+                session.admin().renameApp(oldName, newName);
+            }
+            session.printMessage(json, message);
             return ExitCodes.DONE;
         }
     }

@@ -37,10 +37,11 @@ record EngineState(
         NavigableMap<Long, NavigableMap<byte[], byte[]>> kept,
         ServingOrder order,
         CompactionMark compaction,
-        RecordedWrites history) {
+        RecordedWrites history,
+        long lastWriteMs) {
     static final String FILE = "state";
     private static final String TEMPORARY = "state.tmp";
-    private static final int HEADER_BYTES = 8 * Long.BYTES;
+    private static final int HEADER_BYTES = 9 * Long.BYTES;
 
     static EngineState empty() {
         return new EngineState(
@@ -53,7 +54,8 @@ record EngineState(
                 new TreeMap<>(),
                 ServingOrder.EMPTY,
                 CompactionMark.NONE,
-                RecordedWrites.NONE);
+                RecordedWrites.NONE,
+                0);
     }
 
     /** Marks a deleted row in an engine that allows loads of mode {@code behind}. */
@@ -92,7 +94,17 @@ record EngineState(
             }
         }
         return new EngineState(
-                decree, publishedLoadId, epoch, generation, writes, changed, kept, order, compaction, history);
+                decree,
+                publishedLoadId,
+                epoch,
+                generation,
+                writes,
+                changed,
+                kept,
+                order,
+                compaction,
+                history,
+                lastWriteMs);
     }
 
     EngineState with(long newDecree, Collection<RowChange> changes) {
@@ -103,7 +115,17 @@ record EngineState(
     EngineState with(long newDecree, Collection<RowChange> changes, boolean keepsTombstones) {
         if (changes.isEmpty()) {
             return new EngineState(
-                    newDecree, publishedLoadId, epoch, generation, writes, rows, kept, order, compaction, history);
+                    newDecree,
+                    publishedLoadId,
+                    epoch,
+                    generation,
+                    writes,
+                    rows,
+                    kept,
+                    order,
+                    compaction,
+                    history,
+                    lastWriteMs);
         }
         NavigableMap<byte[], byte[]> changed = newRows();
         changed.putAll(rows);
@@ -117,12 +139,32 @@ record EngineState(
             }
         }
         return new EngineState(
-                newDecree, publishedLoadId, epoch, generation, writes, changed, kept, order, compaction, history);
+                newDecree,
+                publishedLoadId,
+                epoch,
+                generation,
+                writes,
+                changed,
+                kept,
+                order,
+                compaction,
+                history,
+                lastWriteMs);
     }
 
     EngineState published(long loadId, long newEpoch) {
         return new EngineState(
-                decree, loadId, Math.max(epoch, newEpoch), generation, writes, rows, kept, order, compaction, history);
+                decree,
+                loadId,
+                Math.max(epoch, newEpoch),
+                generation,
+                writes,
+                rows,
+                kept,
+                order,
+                compaction,
+                history,
+                lastWriteMs);
     }
 
     EngineState marked(long newDecree, long newEpoch) {
@@ -136,15 +178,33 @@ record EngineState(
                 kept,
                 order,
                 compaction,
-                history);
+                history,
+                lastWriteMs);
     }
 
     EngineState recorded(RecordedWrites next) {
-        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, kept, order, compaction, next);
+        return new EngineState(
+                decree, publishedLoadId, epoch, generation, writes, rows, kept, order, compaction, next, lastWriteMs);
+    }
+
+    EngineState writtenAt(long timeMs) {
+        return new EngineState(
+                decree,
+                publishedLoadId,
+                epoch,
+                generation,
+                writes,
+                rows,
+                kept,
+                order,
+                compaction,
+                history,
+                Math.max(lastWriteMs, timeMs));
     }
 
     EngineState compacted(CompactionMark mark) {
-        return new EngineState(decree, publishedLoadId, epoch, generation, writes, rows, kept, order, mark, history);
+        return new EngineState(
+                decree, publishedLoadId, epoch, generation, writes, rows, kept, order, mark, history, lastWriteMs);
     }
 
     boolean countsWrites() {
@@ -162,7 +222,8 @@ record EngineState(
                 kept,
                 order,
                 compaction,
-                history);
+                history,
+                lastWriteMs);
     }
 
     /** Switches to another generation and keeps the current one. */
@@ -183,14 +244,25 @@ record EngineState(
                 others,
                 order.after(publish, kept.keySet(), generation, id),
                 compaction,
-                history);
+                history,
+                lastWriteMs);
     }
 
     EngineState without(long id) {
         var others = new TreeMap<>(kept);
         others.remove(id);
         return new EngineState(
-                decree, publishedLoadId, epoch, generation, writes, rows, others, order, compaction, history);
+                decree,
+                publishedLoadId,
+                epoch,
+                generation,
+                writes,
+                rows,
+                others,
+                order,
+                compaction,
+                history,
+                lastWriteMs);
     }
 
     /** Loads the state from the directory; the empty state if there is none. */
@@ -213,6 +285,7 @@ record EngineState(
         long epoch = bytes.getLong();
         long generation = bytes.getLong();
         long writes = bytes.getLong();
+        long lastWriteMs = bytes.getLong();
         CompactionMark compaction = new CompactionMark(bytes.getLong(), bytes.getLong());
         NavigableMap<Long, NavigableMap<byte[], byte[]>> kept = new TreeMap<>();
         NavigableMap<byte[], byte[]> rows = nextRows(bytes);
@@ -224,7 +297,8 @@ record EngineState(
             kept.put(id, nextRows(bytes));
         }
         ServingOrder order = new ServingOrder(replacedBy);
-        return new EngineState(decree, loadId, epoch, generation, writes, rows, kept, order, compaction, history);
+        return new EngineState(
+                decree, loadId, epoch, generation, writes, rows, kept, order, compaction, history, lastWriteMs);
     }
 
     /** Saves the state to the directory, atomically and durably. */
@@ -240,6 +314,7 @@ record EngineState(
                 .putLong(epoch)
                 .putLong(generation)
                 .putLong(writes)
+                .putLong(lastWriteMs)
                 .putLong(compaction.trigger())
                 .putLong(compaction.finishedAtSeconds());
         put(bytes, rows);

@@ -92,6 +92,11 @@ final class InMemoryEngine implements Engine {
     }
 
     @Override
+    public synchronized long lastWriteMs() {
+        return current.lastWriteMs();
+    }
+
+    @Override
     public synchronized long epoch() {
         return current.epoch();
     }
@@ -137,6 +142,7 @@ final class InMemoryEngine implements Engine {
         requireNext(decree);
         current = current.with(decree, rows, allowsBehind)
                 .written(rows.size())
+                .writtenAt(rows.isEmpty() ? 0 : timeMs)
                 .recorded(current.history().with(timeMs, rows));
         rows.forEach(row -> unflushedKeys.add(row.key()));
         factory.reached(Step.APPLIED);

@@ -1,0 +1,150 @@
+package dev.sluice.integration.simulation;
+
+import static dev.sluice.integration.simulation.Operator.ok;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.security.AppAccess;
+import dev.sluice.meta.state.Checkpoint;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.testing.Effort;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** {@code rename --replace} loses no acknowledged write without {@code --force}, and the name keeps what belongs to it. */
+@ExtendWith(QuietServers.class)
+final class ReplacedAppsTest {
+    private static final String NEW = "rebuilt";
+    private static final String REFUSED = "ERR_INVALID_STATE";
+    private static final RowChange LATE =
+            new RowChange("late".getBytes(UTF_8), StoredValue.of(StoredValue.NEVER, 0, new byte[1]));
+
+    static LongStream seeds() {
+        return LongStream.range(0, Effort.seeds(40, 400));
+    }
+
+    /** One write starts at a random moment around the rename, in some runs together with a change of the meta leader. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aConcurrentWriteIsRefusedOrPreventsTheReplacement(long seed) {
+        Operator operator = withNewApp(seed);
+        Random random = new Random(seed);
+        boolean[] isAcknowledged = {false};
+        Replica primary = operator.scenario.replica(operator.primary(), new Gpid(Scenario.APP_ID, 0));
+        operator.cluster
+                .world()
+                .time()
+                .schedule(
+                        random.nextInt(40),
+                        () -> primary.write(List.of(LATE), (decree, error) -> isAcknowledged[0] = error.isOk()));
+        if (random.nextInt(3) == 0) {
+            operator.cluster.world().time().schedule(random.nextInt(40), operator.cluster.journals()::depose);
+        }
+
+        operator.replace(NEW, Scenario.APP, false);
+        operator.scenario.run(5_000);
+        operator.scenario.awaitHealthy();
+
+        if (operator.app().isAvailable()) {
+            // The hold has ended.
+            operator.scenario.put("later", StoredValue.NEVER);
+        } else {
+            assertThat(isAcknowledged[0])
+                    .as("a write to the replaced app was acknowledged")
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void aWriteIsRememberedAfterEveryServerHasLostItsDiskInTurn() {
+        Operator operator = withNewApp(1);
+        operator.scenario.put("late", StoredValue.NEVER);
+        for (SimulatedNode node : operator.cluster.nodes()) {
+            node.kill();
+            node.loseDisk();
+            operator.scenario.start(node);
+            operator.scenario.run(3_000);
+            operator.scenario.awaitHealthy();
+        }
+
+        assertThat(operator.replace(NEW, Scenario.APP, false)).isEqualTo(REFUSED);
+        ok(operator.replace(NEW, Scenario.APP, true));
+        assertThat(operator.app().isAvailable()).isFalse();
+    }
+
+    @Test
+    void aSilentPrimaryMayHaveAWrite() {
+        Operator operator = withNewApp(2);
+        HostPort ofNewApp =
+                operator.state().partitionsOf(Scenario.APP_ID + 1).get(0).primary();
+        Partition written = operator.state().partitionsOf(Scenario.APP_ID).stream()
+                .filter(partition -> !ofNewApp.equals(partition.primary()))
+                .findFirst()
+                .orElseThrow();
+        operator.scenario
+                .replica(written.primary(), written.gpid())
+                .write(List.of(LATE), (decree, error) -> ok(error.name()));
+        operator.scenario.run(200);
+        operator.cluster.node(written.primary()).losePower();
+
+        assertThat(operator.replace(NEW, Scenario.APP, false)).isNotEqualTo(Operator.OK);
+        operator.scenario.run(5_000);
+        assertThat(operator.app().isAvailable()).isTrue();
+    }
+
+    @Test
+    void theNameKeepsItsAccessListsAndCheckpointsThereAndBack() {
+        Operator operator = withNewApp(3);
+        ok(operator.setEnv(AppAccess.READERS, "shop"));
+        operator.writeCheckpoint();
+        ok(operator.scheduleCheckpoints());
+        operator.scenario.run(5_000);
+        operator.scenario.await(
+                "the scheduled checkpoint", () -> !operator.checkpoint().isUnderWay());
+        var before = operator.state().checkpointsOf(Scenario.APP_ID);
+        operator.use(NEW);
+        ok(operator.setEnv(AppAccess.WRITERS, "builder"));
+
+        ok(operator.replace(NEW, Scenario.APP, false));
+
+        var after = operator.state().checkpointsOf(operator.appId());
+        assertThat(operator.name()).isEqualTo(Scenario.APP);
+        assertThat(AppAccess.listsOf(operator.app().envs())).containsOnlyKeys(AppAccess.READERS);
+        assertThat(after.schedule()).isNotNull().isEqualTo(before.schedule());
+        assertThat(after.made())
+                .isNotEmpty()
+                .extracting(Checkpoint::epoch)
+                .isEqualTo(before.made().stream().map(Checkpoint::epoch).toList());
+        operator.writeCheckpoint();
+        assertThat(operator.checkpoint().parentEpoch())
+                .as("the parent has another partition count")
+                .isZero();
+
+        operator.scenario.recallAs("previous");
+        operator.scenario.awaitHealthy();
+        assertThat(operator.state().checkpointsOf(Scenario.APP_ID).schedule()).isNull();
+        ok(operator.replace("previous", Scenario.APP, false));
+        assertThat(operator.state().checkpointsOf(Scenario.APP_ID).schedule()).isEqualTo(before.schedule());
+        operator.scenario.requireEverywhere("row");
+    }
+
+    private static Operator withNewApp(long seed) {
+        Operator operator = new Operator(seed);
+        operator.scenario.run(100);
+        operator.create(NEW);
+        // The clocks differ, and the leader knows that difference only to within a round trip.
+        operator.scenario.run(100);
+        operator.scenario.awaitHealthy();
+        return operator;
+    }
+}

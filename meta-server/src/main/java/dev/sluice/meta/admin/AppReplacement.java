@@ -1,0 +1,148 @@
+package dev.sluice.meta.admin;
+
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.RestoreEnvs;
+import dev.sluice.common.security.AppAccess;
+import dev.sluice.meta.leader.Decision;
+import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.node.WriteHolds.Hold;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
+import dev.sluice.meta.state.AppRecord.AppRenamed;
+import dev.sluice.meta.state.CheckpointRecord.CheckpointsInherited;
+import dev.sluice.meta.state.CheckpointRun;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Partition;
+import dev.sluice.wire.admin.RenameAppRequest;
+import dev.sluice.wire.admin.RenameAppResponse;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Renames an app, and on request drops the app that has the name, in the same journal entry. */
+record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care) {
+    private static final String FORCE = "give --force to replace it anyway";
+
+    /** A reply, or the id of the app whose writes must be held before there is one. */
+    private record Outcome(RenameAppResponse reply, int appToHold) {}
+
+    CompletableFuture<RenameAppResponse> rename(RenameAppRequest request) {
+        return leader.submit((state, wallMs) -> decide(state, request, null))
+                .thenCompose(first -> first.appToHold() == 0
+                        ? CompletableFuture.completedFuture(first.reply())
+                        : care.whileWritesHeld(first.appToHold(), hold -> decideWith(request, hold)));
+    }
+
+    private CompletableFuture<RenameAppResponse> decideWith(RenameAppRequest request, Hold hold) {
+        return leader.submit((state, wallMs) -> decide(state, request, hold)).thenApply(Outcome::reply);
+    }
+
+    private Decision<Outcome> decide(MetaState state, RenameAppRequest request, @Nullable Hold hold) {
+        App app = state.findApp(request.getOldAppName()).orElse(null);
+        App replaced = state.findApp(request.getNewAppName()).orElse(null);
+        if (!request.isReplace() || app == null || replaced == null) {
+            Decision<RenameAppResponse> plain =
+                    AppCommands.decideRename(state, request.getOldAppName(), request.getNewAppName());
+            return new Decision<>(new Outcome(plain.reply(), 0), plain.records());
+        }
+        if (app.id() == replaced.id()) {
+            return refuse(ErrorCode.ERR_INVALID_PARAMETERS, "app '" + app.name() + "' cannot replace itself");
+        }
+        Optional<String> work = findWork(state, app).or(() -> findWork(state, replaced));
+        if (work.isPresent()) {
+            return refuse(ErrorCode.ERR_BUSY, work.get());
+        }
+        Optional<String> problem = findUnready(state, app);
+        if (problem.isPresent()) {
+            return refuse(ErrorCode.ERR_INVALID_STATE, problem.get());
+        }
+        // Clients retry ERR_SERVICE_NOT_ACTIVE.
+        RenameAppResponse later = AppCommands.refuseRename(ErrorCode.ERR_SERVICE_NOT_ACTIVE);
+        if (leader.clock().awaitsHeartbeat()) {
+            return Decision.reply(new Outcome(later, 0));
+        }
+        if (!request.isForce()) {
+            if (hold == null || !hold.covers(replaced.id())) {
+                return Decision.reply(new Outcome(later, replaced.id()));
+            }
+            Optional<String> writes = findWrites(app, replaced, hold);
+            if (writes.isPresent()) {
+                return refuse(ErrorCode.ERR_INVALID_STATE, writes.get());
+            }
+        }
+        RenameAppResponse done = AppCommands.refuseRename(ErrorCode.ERR_OK).setReplacedAppId(replaced.id());
+        return new Decision<>(new Outcome(done, 0), records(app, replaced));
+    }
+
+    private List<MetaRecord> records(App app, App replaced) {
+        return List.of(
+                apps.dropRecord(replaced, 0),
+                new AppRenamed(app.id(), replaced.name()),
+                new AppEnvsChanged(app.id(), new TreeMap<>(AppAccess.listsOf(replaced.envs())), AppAccess.ENVS),
+                new CheckpointsInherited(app.id(), replaced.id()));
+    }
+
+    private static Optional<String> findWork(MetaState state, App app) {
+        boolean loads = state.loads()
+                .find(app.id())
+                .filter(load -> load.phase().isLoading())
+                .isPresent();
+        boolean saves = state.findCheckpointRun(app.id())
+                .filter(CheckpointRun::isUnderWay)
+                .isPresent();
+        return loads || saves
+                ? Optional.of("app '" + app.name() + "' has a " + (loads ? "load" : "checkpoint")
+                        + " in progress: wait for it to finish, or cancel it")
+                : Optional.empty();
+    }
+
+    /** Why clients could not read the app under its new name. */
+    private Optional<String> findUnready(MetaState state, App app) {
+        if (state.format() < AppRecord.REPLACE_SINCE) {
+            return Optional.of("the cluster writes format version " + state.format()
+                    + ", but replacing an app requires version " + AppRecord.REPLACE_SINCE
+                    + ": upgrade all servers (cluster_info shows what blocks the upgrade)");
+        }
+        if (RestoreEnvs.isInProgress(app.envs())) {
+            return Optional.of("the restore of app '" + app.name()
+                    + "' has not succeeded: wait for it, or repeat restore_app if it has failed");
+        }
+        return state.partitionsOf(app.id()).stream()
+                .filter(care.isReadable().negate())
+                .map(Partition::gpid)
+                .findFirst()
+                .map(gpid -> "partition " + gpid + " of app '" + app.name()
+                        + "' has no serving primary: try again when it has one");
+    }
+
+    private static Optional<String> findWrites(App app, App replaced, Hold hold) {
+        String since = " since '" + app.name() + "' was created";
+        String unknown =
+                "cannot tell whether clients have written to app '" + replaced.name() + "'" + since + ", because ";
+        if (app.createdMs() == 0) {
+            return Optional.of(unknown + "that was before the cluster's last upgrade or recovery: " + FORCE);
+        }
+        if (app.createdMs() > hold.startMs()) {
+            return Optional.of(
+                    unknown + "its creation time is ahead of the meta leader's clock: check the clocks, or " + FORCE);
+        }
+        if (hold.lastWriteMs() >= app.createdMs()) {
+            return Optional.of(
+                    "a client wrote to app '" + replaced.name() + "' at " + Instant.ofEpochMilli(hold.lastWriteMs())
+                            + ", after '" + app.name() + "' was created at " + Instant.ofEpochMilli(app.createdMs())
+                            + ", and such writes are not carried over: " + FORCE);
+        }
+        return hold.unconfirmed().stream()
+                .findFirst()
+                .map(gpid -> unknown + "the primary of partition " + gpid + " did not answer: try again, or " + FORCE);
+    }
+
+    private static Decision<Outcome> refuse(ErrorCode error, String hint) {
+        return Decision.reply(new Outcome(AppCommands.refuseRename(error).setHintMessage(hint), 0));
+    }
+}
