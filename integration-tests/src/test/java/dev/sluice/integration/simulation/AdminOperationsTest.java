@@ -169,7 +169,9 @@ final class AdminOperationsTest {
                 "the end of the checkpoint", () -> !operator.checkpoint().isUnderWay());
         settle(operator);
 
-        assertThat(operator.state().checkpointsOf(operator.appId()).complete().stream()
+        // An app that replaces this one takes over its checkpoints.
+        assertThat(operator.state().appCheckpoints().stream()
+                        .flatMap(ofApp -> ofApp.complete().stream())
                         .anyMatch(each -> each.epoch() == epoch))
                 .as("%s is complete", operator.checkpoint())
                 .isEqualTo(completes);
