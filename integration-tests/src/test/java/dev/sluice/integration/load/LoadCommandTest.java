@@ -4,108 +4,30 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.ClientOptions;
-import dev.sluice.client.ScanOptions;
 import dev.sluice.client.SluiceClient;
-import dev.sluice.client.Table;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.time.Clock;
-import dev.sluice.common.time.SystemClock;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
-import dev.sluice.integration.SharedCluster;
-import dev.sluice.shell.ShellCommand;
-import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Runs {@code sluice load} as a scheduler would, and reads the result with the client. */
-@Timeout(120)
+/** {@code sluice load}: new apps, guards, reruns, and the file sets that it keeps. */
 @Tag("long")
-class LoadCommandTest {
-    private static final AtomicInteger APPS = new AtomicInteger();
-
-    @TempDir
-    private static Path shared;
-
-    private static Onebox onebox;
-    private static SluiceClient client;
-
-    @TempDir
-    private Path directory;
-
-    private final String app = "app" + APPS.incrementAndGet();
-    private final Instant started = Instant.now();
-
-    /** Added to the command's wall clock. */
-    private Duration clockAhead = Duration.ZERO;
-
-    private record Run(int exitCode, JsonNode json, String err) {
-        Run exits(int expected) {
-            assertThat(exitCode).as("%s%n%s", json, err).isEqualTo(expected);
-            assertThat(json.path("exit_code").asInt(-1)).isEqualTo(expected);
-            return this;
-        }
-
-        String result() {
-            return json.path("result").asText();
-        }
-
-        String warnings() {
-            return json.path("warnings").toString();
-        }
-
-        long loadId() {
-            return exits(0).json.path("load_id").asLong();
-        }
-    }
-
-    @BeforeAll
-    static void start() throws IOException {
-        onebox = Onebox.start(
-                OneboxLayout.onFreePorts(shared, 1, 2).with(Map.of("meta_server.allow_fault_points", "true")));
-        client = SluiceClient.connect(onebox.layout().metaServers(), ClientOptions.DEFAULTS);
-    }
-
-    @BeforeEach
-    void makeClusterHealthy() throws IOException {
-        SharedCluster.makeHealthy(onebox, client);
-        publishes("release");
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        onebox.close();
-    }
-
+class LoadCommandTest extends LoadCommandFixture {
     @Test
     void createsTheAppWithOnlyAFileAndAName() throws IOException {
         Run run = run(onebox, export("a", 10), "--app", app).exits(0);
@@ -438,132 +360,6 @@ class LoadCommandTest {
     }
 
     @Test
-    void aRerunLoadsAgainOnceHalfOfATtlHasPassed() throws IOException {
-        String file = exportWithTtl(3600);
-        long first = load(file, "-p", "1").loadId();
-        forgetReport();
-        assertThat(load(file).loadId()).isEqualTo(first);
-        forgetReport();
-
-        clockAhead = Duration.ofMinutes(31);
-
-        assertThat(load(file).loadId()).isGreaterThan(first);
-    }
-
-    @Test
-    void aRerunReplacesItsHeldLoadOnceTheRowsHaveExpired() throws IOException {
-        String rows =
-                "hash_key,value,sluice_expire_at\nkey0,a0," + Instant.now().plusSeconds(3600);
-        String file = Files.writeString(directory.resolve("fixed.csv"), rows).toString();
-        long first = load(file, "--hold", "-p", "1").loadId();
-        clockAhead = Duration.ofMinutes(50);
-        assertThat(load(file, "--hold").loadId()).isEqualTo(first);
-
-        clockAhead = Duration.ofHours(2);
-
-        assertThat(load(file, "--hold").loadId()).isGreaterThan(first);
-        assertThat(client.admin().queryBulkLoad(app).isHeld()).isTrue();
-    }
-
-    @Test
-    void anOlderExportIsReportedOrRefused() throws IOException {
-        replace("monday", 48, "-p", "1").exits(0);
-        assertThat(replace("tuesday", 24).exits(0).warnings()).isEqualTo("[]");
-
-        assertThat(replace("monday", 48, "--dry-run").exits(0).warnings()).contains("older");
-        Run refused = replace("monday", 48, "--if-newer").exits(4);
-        assertThat(refused.result()).isEqualTo("not_newer");
-        assertThat(refused.err()).doesNotContain("built");
-        replace("monday", 48, "--if-newer", "--dry-run").exits(4);
-        assertThat(replace("corrected", 24, "--if-newer").exits(4).err()).contains("same as-of time");
-        load(export("a", 10), "--mode=replace", "--if-newer").exits(2);
-        load(export("a", 10), asOf(1), "--if-newer").exits(2);
-        assertRows("tuesday", 10);
-
-        Run late = replace("monday", 48).exits(0);
-        assertThat(late.err()).containsOnlyOnce("WARNING");
-        assertThat(late.warnings()).contains("older");
-        assertRows("monday", 10);
-    }
-
-    @Test
-    void aDuplicateRunKeepsTheWayBack() throws IOException {
-        long good = replace("good", 48, "--if-newer", "-p", "1").loadId();
-        replace("bad", 24).exits(0);
-        Path moved = Files.move(Path.of(export("bad", 10)), directory.resolve("moved.csv"));
-
-        Run duplicate = load(moved.toString(), "--mode=replace", asOf(24), "--if-newer", "--hold");
-
-        assertThat(duplicate.exits(0).result()).isEqualTo("already_served");
-        assertThat(duplicate.err()).doesNotContain("built");
-        client.admin().rollbackBulkLoad(app, good);
-        await().until(() -> client.admin().queryBulkLoad(app).isEnded());
-        assertRows("good", 10);
-        assertThat(replace("good", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
-        assertThat(replace("fixed", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
-    }
-
-    @Test
-    void onlyAMergeWithAnAsOfTimeMakesTheDataNewer() throws IOException {
-        replace("monday", 48, "-p", "1").exits(0);
-        load(export("patch", 1)).exits(0);
-        assertThat(replace("monday", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
-        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
-
-        load(export("delta", 1), asOf(6)).exits(0);
-
-        replace("noon", 12, "--if-newer").exits(4);
-        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("already_served");
-        String soon = "--as-of=" + Instant.now().plusSeconds(50);
-        for (String result : List.of("loaded", "already_served")) {
-            assertThat(load(export("c", 10), "--mode=replace", soon, "--if-newer")
-                            .exits(0)
-                            .result())
-                    .isEqualTo(result);
-        }
-    }
-
-    @Test
-    void theOrderOfExportsIsCheckedAgainAtTheStart() throws IOException {
-        replace("sunday", 72, "-p", "1").exits(0);
-        replace("tuesday", 24, "--hold").exits(0);
-        Path copy = Files.copy(Path.of(export("tuesday", 10)), directory.resolve("copy.csv"));
-        CompletableFuture<Run> duplicate = waitingLoad(copy.toString(), "--mode=replace", asOf(24), "--if-newer");
-        CompletableFuture<Run> late = waitingLoad(export("monday", 10), "--mode=replace", asOf(48), "--if-newer");
-
-        client.admin().publishBulkLoad(List.of(app));
-
-        assertThat(late.join().exits(4).result()).isEqualTo("not_newer");
-        assertThat(duplicate.join().exits(0).result()).isEqualTo("already_served");
-        assertRows("tuesday", 10);
-    }
-
-    @Test
-    void anExportWhoseRowsHaveAllExpiredIsNoLongerServed() throws IOException {
-        String[] arguments = {exportWithTtl(1), "--mode=replace", asOf(1), "--if-newer", "-p", "1"};
-        long first = load(arguments).loadId();
-        await().until(() -> client.table(app).count(ScanOptions.all()).join() == 0);
-
-        assertThat(load(arguments).loadId()).isGreaterThan(first);
-    }
-
-    @Test
-    void theShellComparesExportsToo() throws IOException {
-        Path set = build("a", app, 1);
-        replace("sunday", 72, "-p", "1").exits(0);
-        load(set.toString(), "--mode=replace", asOf(24)).exits(0);
-        String start = "start_bulk_load -c onebox -p local_service --mode replace -a " + app + " -r "
-                + directory.resolve("built") + " ";
-
-        assertThat(shell(0, start + asOf(24) + " --if-newer --watch")).contains("already serves");
-        assertThat(shell(1, start + asOf(48) + " --if-newer")).contains("ERR_VERSION_OUTDATED", "older");
-        assertThat(shell(1, start + "--if-newer")).contains("--as-of");
-        assertThat(shell(0, start + asOf(48) + " --dry-run")).contains("WARNING", "older");
-        assertThat(client.admin().loadHistory(app)).hasSize(2);
-        assertThat(shell(0, start + asOf(48) + " --watch")).contains("WARNING", "older");
-    }
-
-    @Test
     void aServerThatIsDownDelaysANewAppOrIsReported() throws IOException {
         Map<String, String> options = Map.of("meta_server.node_lease_ms", "1000", "meta_server.node_grace_ms", "1500");
         try (Onebox small = Onebox.start(
@@ -638,167 +434,5 @@ class LoadCommandTest {
 
         assertRows("a", 10);
         assertThat(load(file).exits(0).json().path("attached").asBoolean()).isTrue();
-    }
-
-    private Run replace(String value, int hoursAgo, String... more) throws IOException {
-        return load(Stream.concat(Stream.of(export(value, 10), "--mode=replace", asOf(hoursAgo)), Stream.of(more))
-                .toArray(String[]::new));
-    }
-
-    private String asOf(int hoursAgo) {
-        return "--as-of=" + started.minus(Duration.ofHours(hoursAgo));
-    }
-
-    private String exportWithTtl(int seconds) throws IOException {
-        return Files.writeString(directory.resolve("ttl.csv"), "hash_key,value,ttl\nkey0,a0," + seconds + "\n")
-                .toString();
-    }
-
-    /** Returns once the run has built its set, and waits for another load. */
-    private CompletableFuture<Run> waitingLoad(String... arguments) {
-        StringWriter err = new StringWriter();
-        CompletableFuture<Run> run = CompletableFuture.supplyAsync(
-                () -> run(onebox, err, withAppAndRoot(arguments)), task -> new Thread(task).start());
-        await().until(() -> run.isDone() || err.toString().contains("waiting: load"));
-        assertThat(run).isNotDone();
-        return run;
-    }
-
-    private static String shell(int exitCode, String line) {
-        StringWriter text = new StringWriter();
-        int code = new CommandLine(new ShellCommand())
-                .setOut(new PrintWriter(text))
-                .setErr(new PrintWriter(text))
-                .execute(meta(onebox), "-c", line);
-        assertThat(code).as("%s", text).isEqualTo(exitCode);
-        return text.toString();
-    }
-
-    private static String meta(Onebox cluster) {
-        return "--meta=" + cluster.layout().metaServers().get(0);
-    }
-
-    private static void publishes(String action) {
-        client.admin()
-                .remoteCommand(
-                        onebox.layout().metaServers().get(0),
-                        "meta.fault-point",
-                        List.of("load.before-publish", action));
-    }
-
-    /** Leaves the store as a kill just before the exit would. */
-    private void forgetReport() throws IOException {
-        assertThat(files(".reported")).hasSize(1);
-        Files.delete(files(".reported").get(0));
-    }
-
-    private Path leftover(Path runs, String run, long renewedAtMs) throws IOException {
-        Files.writeString(
-                runs.resolve(run + ".owner"),
-                "{\"machine\":\"other\",\"pid\":1,\"startTicks\":\"1\",\"renewedAtMs\":" + renewedAtMs + "}");
-        return Files.createFile(
-                Files.createDirectories(runs.resolve(run).resolve(app).resolve("0"))
-                        .resolve("part.sst"));
-    }
-
-    private long loadStandardInput(String value) throws IOException {
-        InputStream original = System.in;
-        System.setIn(new ByteArrayInputStream(Files.readAllBytes(Path.of(export(value, 10)))));
-        try {
-            return load("-", "--format=csv", "-p", "1").loadId();
-        } finally {
-            System.setIn(original);
-        }
-    }
-
-    /** Always the same file with the same modification time. */
-    private String export(String value, int rows) throws IOException {
-        StringBuilder text = new StringBuilder("hash_key,value\n");
-        expected(value, rows).forEach((key, each) -> text.append(key + "," + each + "\n"));
-        Path file = Files.writeString(directory.resolve("export.csv"), text);
-        return Files.setLastModifiedTime(file, FileTime.fromMillis(0)).toString();
-    }
-
-    private Path build(String value, String name, int partitions) throws IOException {
-        Path built = directory.resolve("built");
-        int code = new CommandLine(new FilesetCommand())
-                .execute("build", export(value, 10), "--root=" + built, "--app=" + name, "--partitions=" + partitions);
-        assertThat(code).isZero();
-        return built.resolve("onebox").resolve(name);
-    }
-
-    private static Map<String, String> expected(String value, int rows) {
-        Map<String, String> expected = new TreeMap<>();
-        for (int i = 0; i < rows; i++) {
-            expected.put("key" + i, value + i);
-        }
-        return expected;
-    }
-
-    private void assertRows(String value, int rows) {
-        Table table = client.table(app);
-        Map<String, String> expected = expected(value, rows);
-        assertThat(table.count(ScanOptions.all()).join()).isEqualTo(rows);
-        expected.forEach((key, each) -> assertThat(
-                        table.get(key.getBytes(UTF_8), new byte[0]).join().map(bytes -> new String(bytes, UTF_8)))
-                .contains(each));
-    }
-
-    private void assertAppIsMissing() {
-        assertThat(onebox.metaState(0).findApp(app)).isEmpty();
-    }
-
-    private Path root() {
-        return directory.resolve("sets");
-    }
-
-    private List<Path> files(String end) throws IOException {
-        return filesIn(root(), end);
-    }
-
-    private static List<Path> filesIn(Path top, String end) throws IOException {
-        try (Stream<Path> all = Files.walk(top)) {
-            return all.filter(path -> path.toString().endsWith(end)).sorted().toList();
-        }
-    }
-
-    private Run load(String... arguments) {
-        return run(onebox, withAppAndRoot(arguments));
-    }
-
-    private String[] withAppAndRoot(String... arguments) {
-        return Stream.concat(Stream.of(arguments), Stream.of("--app=" + app, "--root=" + root()))
-                .toArray(String[]::new);
-    }
-
-    private Run run(Onebox cluster, String... arguments) {
-        return run(cluster, new StringWriter(), arguments);
-    }
-
-    private Run run(Onebox cluster, StringWriter err, String... arguments) {
-        Clock clock = new Clock() {
-            private final Clock system = new SystemClock();
-
-            @Override
-            public long nowMs() {
-                return system.nowMs();
-            }
-
-            @Override
-            public long wallMs() {
-                return system.wallMs() + clockAhead.toMillis();
-            }
-        };
-        StringWriter out = new StringWriter();
-        int code = new CommandLine(new LoadCommand(clock))
-                .setOut(new PrintWriter(out))
-                .setErr(new PrintWriter(err))
-                .execute(Stream.concat(Stream.of(arguments), Stream.of("--json", meta(cluster)))
-                        .toArray(String[]::new));
-        try {
-            return new Run(code, new ObjectMapper().readTree(out.toString()), err.toString());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

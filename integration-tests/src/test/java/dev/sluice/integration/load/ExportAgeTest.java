@@ -1,0 +1,145 @@
+package dev.sluice.integration.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.client.ScanOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** {@code sluice load} with exports that are late, repeated or expired. */
+@Tag("long")
+class ExportAgeTest extends LoadCommandFixture {
+    @Test
+    void aRerunLoadsAgainOnceHalfOfATtlHasPassed() throws IOException {
+        String file = exportWithTtl(3600);
+        long first = load(file, "-p", "1").loadId();
+        forgetReport();
+        assertThat(load(file).loadId()).isEqualTo(first);
+        forgetReport();
+
+        clockAhead = Duration.ofMinutes(31);
+
+        assertThat(load(file).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void aRerunReplacesItsHeldLoadOnceTheRowsHaveExpired() throws IOException {
+        String rows =
+                "hash_key,value,sluice_expire_at\nkey0,a0," + Instant.now().plusSeconds(3600);
+        String file = Files.writeString(directory.resolve("fixed.csv"), rows).toString();
+        long first = load(file, "--hold", "-p", "1").loadId();
+        clockAhead = Duration.ofMinutes(50);
+        assertThat(load(file, "--hold").loadId()).isEqualTo(first);
+
+        clockAhead = Duration.ofHours(2);
+
+        assertThat(load(file, "--hold").loadId()).isGreaterThan(first);
+        assertThat(client.admin().queryBulkLoad(app).isHeld()).isTrue();
+    }
+
+    @Test
+    void anOlderExportIsReportedOrRefused() throws IOException {
+        replace("monday", 48, "-p", "1").exits(0);
+        assertThat(replace("tuesday", 24).exits(0).warnings()).isEqualTo("[]");
+
+        assertThat(replace("monday", 48, "--dry-run").exits(0).warnings()).contains("older");
+        Run refused = replace("monday", 48, "--if-newer").exits(4);
+        assertThat(refused.result()).isEqualTo("not_newer");
+        assertThat(refused.err()).doesNotContain("built");
+        replace("monday", 48, "--if-newer", "--dry-run").exits(4);
+        assertThat(replace("corrected", 24, "--if-newer").exits(4).err()).contains("same as-of time");
+        load(export("a", 10), "--mode=replace", "--if-newer").exits(2);
+        load(export("a", 10), asOf(1), "--if-newer").exits(2);
+        assertRows("tuesday", 10);
+
+        Run late = replace("monday", 48).exits(0);
+        assertThat(late.err()).containsOnlyOnce("WARNING");
+        assertThat(late.warnings()).contains("older");
+        assertRows("monday", 10);
+    }
+
+    @Test
+    void aDuplicateRunKeepsTheWayBack() throws IOException {
+        long good = replace("good", 48, "--if-newer", "-p", "1").loadId();
+        replace("bad", 24).exits(0);
+        Path moved = Files.move(Path.of(export("bad", 10)), directory.resolve("moved.csv"));
+
+        Run duplicate = load(moved.toString(), "--mode=replace", asOf(24), "--if-newer", "--hold");
+
+        assertThat(duplicate.exits(0).result()).isEqualTo("already_served");
+        assertThat(duplicate.err()).doesNotContain("built");
+        client.admin().rollbackBulkLoad(app, good);
+        await().until(() -> client.admin().queryBulkLoad(app).isEnded());
+        assertRows("good", 10);
+        assertThat(replace("good", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        assertThat(replace("fixed", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
+    }
+
+    @Test
+    void onlyAMergeWithAnAsOfTimeMakesTheDataNewer() throws IOException {
+        replace("monday", 48, "-p", "1").exits(0);
+        load(export("patch", 1)).exits(0);
+        assertThat(replace("monday", 48, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("loaded");
+
+        load(export("delta", 1), asOf(6)).exits(0);
+
+        replace("noon", 12, "--if-newer").exits(4);
+        assertThat(replace("tuesday", 24, "--if-newer").exits(0).result()).isEqualTo("already_served");
+        String soon = "--as-of=" + Instant.now().plusSeconds(50);
+        for (String result : List.of("loaded", "already_served")) {
+            assertThat(load(export("c", 10), "--mode=replace", soon, "--if-newer")
+                            .exits(0)
+                            .result())
+                    .isEqualTo(result);
+        }
+    }
+
+    @Test
+    void theOrderOfExportsIsCheckedAgainAtTheStart() throws IOException {
+        replace("sunday", 72, "-p", "1").exits(0);
+        replace("tuesday", 24, "--hold").exits(0);
+        Path copy = Files.copy(Path.of(export("tuesday", 10)), directory.resolve("copy.csv"));
+        CompletableFuture<Run> duplicate = waitingLoad(copy.toString(), "--mode=replace", asOf(24), "--if-newer");
+        CompletableFuture<Run> late = waitingLoad(export("monday", 10), "--mode=replace", asOf(48), "--if-newer");
+
+        client.admin().publishBulkLoad(List.of(app));
+
+        assertThat(late.join().exits(4).result()).isEqualTo("not_newer");
+        assertThat(duplicate.join().exits(0).result()).isEqualTo("already_served");
+        assertRows("tuesday", 10);
+    }
+
+    @Test
+    void anExportWhoseRowsHaveAllExpiredIsNoLongerServed() throws IOException {
+        String[] arguments = {exportWithTtl(1), "--mode=replace", asOf(1), "--if-newer", "-p", "1"};
+        long first = load(arguments).loadId();
+        await().until(() -> client.table(app).count(ScanOptions.all()).join() == 0);
+
+        assertThat(load(arguments).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void theShellComparesExportsToo() throws IOException {
+        Path set = build("a", app, 1);
+        replace("sunday", 72, "-p", "1").exits(0);
+        load(set.toString(), "--mode=replace", asOf(24)).exits(0);
+        String start = "start_bulk_load -c onebox -p local_service --mode replace -a " + app + " -r "
+                + directory.resolve("built") + " ";
+
+        assertThat(shell(0, start + asOf(24) + " --if-newer --watch")).contains("already serves");
+        assertThat(shell(1, start + asOf(48) + " --if-newer")).contains("ERR_VERSION_OUTDATED", "older");
+        assertThat(shell(1, start + "--if-newer")).contains("--as-of");
+        assertThat(shell(0, start + asOf(48) + " --dry-run")).contains("WARNING", "older");
+        assertThat(client.admin().loadHistory(app)).hasSize(2);
+        assertThat(shell(0, start + asOf(48) + " --watch")).contains("WARNING", "older");
+    }
+}
