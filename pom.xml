@@ -165,7 +165,7 @@
           <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
           <configuration>
             <argLine>${test.jvm.args}</argLine>
-            <!-- Many tests mostly wait for a lease or an election, so test classes are distributed over two JVMs. -->
+            <!-- Many tests mostly wait for a lease or an election, so test classes are distributed over several JVMs. -->
             <forkCount>${test.processes}</forkCount>
             <!-- Full-server tests take longest. They are in the first packages of their modules, so they start first. -->
             <runOrder>alphabetical</runOrder>

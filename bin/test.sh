@@ -188,7 +188,7 @@ run_checked_tests() {
   [ "$1" != --soak ] || options+=(-Dsluice.effort=soak)
   MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage build "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format
   [ "$1" = --long ] || run_stage 'short tests' -Pbuilt package -DexcludedGroups=long
-  [ "$1" = --short ] || run_stage 'long tests' -Pbuilt package -Dgroups=long
+  [ "$1" = --short ] || run_stage 'long tests' "${parallel_modules[@]}" -Pbuilt package -Dgroups=long
 }
 
 run_tests() {

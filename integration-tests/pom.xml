@@ -10,6 +10,11 @@
   <artifactId>integration-tests</artifactId>
   <name>Sluice: integration tests</name>
 
+  <properties>
+    <!-- Clusters wait for leases and elections so often that two JVMs leave a quarter of two cores idle. -->
+    <test.processes>3</test.processes>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId></dependency>
