@@ -22,9 +22,15 @@ final class Calls {
     private static final int TELL_TIMEOUT_MS = 100;
 
     private final String table;
+    private final Hedging hedging;
     private final PartitionCall.Context context;
 
     Calls(String table, PartitionCall.Context context) {
+        this(table, new Hedging(), context);
+    }
+
+    private Calls(String table, Hedging hedging, PartitionCall.Context context) {
+        this.hedging = hedging;
         this.table = table;
         this.context = context;
     }
@@ -34,11 +40,15 @@ final class Calls {
     }
 
     Calls withTimeoutMs(int timeoutMs) {
-        return new Calls(table, context.withTimeoutMs(timeoutMs));
+        return new Calls(table, hedging, context.withTimeoutMs(timeoutMs));
+    }
+
+    Calls hedged(int delayMs, int extraPercent) {
+        return new Calls(table, hedging, context.hedged(new Hedging.Policy(hedging, delayMs, extraPercent)));
     }
 
     Calls atEpoch(long epoch) {
-        return new Calls(table, context.at(new EpochReads(epoch)));
+        return new Calls(table, hedging, context.at(new EpochReads(epoch)));
     }
 
     private void requireWritable(Supplier<String> what) {
@@ -67,7 +77,7 @@ final class Calls {
 
     /** Returns calls that fail with {@link #NAME_MOVED} instead of following the name to another app. */
     Calls boundTo(Routing.Snapshot snapshot) {
-        return new Calls(table, context.boundTo(snapshot.appId()));
+        return new Calls(table, hedging, context.boundTo(snapshot.appId()));
     }
 
     /** Runs an operation of several requests with calls that are bound to one app. It starts over if the name moves meanwhile. */
@@ -85,8 +95,14 @@ final class Calls {
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** Sends a read, which is always safe to retry. */
+    /** Sends a read, which is always safe to retry and may be hedged. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> read(
+            Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
+        return new PartitionCall<>(context, code, request, target, true, what).startHedged();
+    }
+
+    /** Sends a request of a scan. It is never hedged, because it holds a snapshot on its server. */
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> scan(
             Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
         return new PartitionCall<>(context, code, request, target, true, what).start();
     }

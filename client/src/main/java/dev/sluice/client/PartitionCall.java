@@ -30,21 +30,26 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             Pauses pauses,
             ClientOptions options,
             @Nullable EpochReads epoch,
-            int appId) {
+            int appId,
+            Hedging.@Nullable Policy hedging) {
         Context(Routing routing, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
-            this(routing, rpc, loop, pauses, options, null, 0);
+            this(routing, rpc, loop, pauses, options, null, 0, null);
         }
 
         Context withTimeoutMs(int timeoutMs) {
-            return new Context(routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch, appId);
+            return new Context(routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch, appId, hedging);
         }
 
         Context at(EpochReads reads) {
-            return new Context(routing, rpc, loop, pauses, options, reads, appId);
+            return new Context(routing, rpc, loop, pauses, options, reads, appId, hedging);
+        }
+
+        Context hedged(Hedging.Policy policy) {
+            return new Context(routing, rpc, loop, pauses, options, epoch, appId, policy);
         }
 
         Context boundTo(int app) {
-            return new Context(routing, rpc, loop, pauses, options, epoch, app);
+            return new Context(routing, rpc, loop, pauses, options, epoch, app, hedging);
         }
     }
 
@@ -56,6 +61,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private final Supplier<String> what;
     private final long deadlineMs;
     private final CompletableFuture<R> result = new CompletableFuture<>();
+    private @Nullable HedgedRead hedge;
     private int attempts;
     /** Whether the latest attempt is in flight. An abandoned attempt may still deliver a result, but its failure is ignored. */
     private boolean attempting;
@@ -78,6 +84,15 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         this.deadlineMs = context.loop().nowMs() + context.options().timeoutMs();
     }
 
+    /** Starts a read that a secondary may answer, if the context allows that. */
+    CompletableFuture<R> startHedged() {
+        Hedging.Policy policy = context.hedging();
+        if (policy != null) {
+            hedge = new HedgedRead(policy, context, result, this::sendBackup);
+        }
+        return start();
+    }
+
     CompletableFuture<R> start() {
         int attempt = begin();
         Routing.Snapshot known = context.routing().currentOrNull();
@@ -91,6 +106,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     @Override
     public void resume() {
+        if (result.isDone()) {
+            return;
+        }
         ask(
                 begin(),
                 refreshNext
@@ -126,6 +144,13 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             return;
         }
         Optional<HostPort> found = epoch == null ? place.primary() : epoch.server(place, attempt);
+        HedgedRead hedged = hedge;
+        if (hedged != null && !hedged.onAttempt(place, found.orElse(null))) {
+            if (end(attempt)) {
+                retry(false, ErrorCode.ERR_TIMEOUT, "the primary of " + place.gpid() + " does not answer");
+            }
+            return;
+        }
         if (found.isEmpty()) {
             if (end(attempt)) {
                 retry(true, ErrorCode.ERR_OBJECT_NOT_FOUND, "partition " + place.gpid() + " has no primary");
@@ -152,6 +177,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                                 () -> onSilence(attempt, place))
                 : context.rpc().call(server, code, header, request);
         FutureCallbacks.run(answer, (reply, failure) -> {
+            if (hedged != null) {
+                hedged.onOutcome(server, failure);
+            }
             if (reply != null) {
                 onReply(place, server, reply);
                 return;
@@ -161,6 +189,18 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             }
             if (end(attempt)) {
                 onFailure(place.gpid() + " on " + server, failure);
+            }
+        });
+    }
+
+    private CompletableFuture<?> sendBackup(Routing.Place place, HostPort server) {
+        EpochReads epoch = context.epoch();
+        int timeout = (int) Math.max(1, Math.min(leftMs(), context.options().attemptTimeoutMs()));
+        RequestHeader header = new RequestHeader(place.gpid(), timeout, target.hash(), true)
+                .atEpoch(epoch == null ? 0 : epoch.epoch());
+        return context.rpc().call(server, code, header, request).thenAccept(reply -> {
+            if (!StorageStatus.isFailedRead(reply)) {
+                onReply(place, server, reply);
             }
         });
     }
@@ -262,7 +302,13 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                 ? "; no replica has epoch " + epoch.epoch()
                         + ": it was not kept, or has been lost; the 'epochs' command lists the kept epochs"
                 : "";
-        result.completeExceptionally(new ClientException(error, what.get() + ": " + reason + lost));
+        ClientException failure = new ClientException(error, what.get() + ": " + reason + lost);
+        HedgedRead hedged = hedge;
+        if (hedged == null) {
+            result.completeExceptionally(failure);
+        } else {
+            hedged.whenSettled(() -> result.completeExceptionally(failure));
+        }
     }
 
     private long leftMs() {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +34,12 @@ final class Routing {
     /** For this long after its last confirmation, a missing name is expected to return, as between a drop and a create. */
     private static final long RETURN_MS = 8_000;
 
+    private static final long REFRESH_GAP_MS = 200;
+
     private final String table;
     private final MetaGroup metas;
     private final EventLoop loop;
+    private final AtomicLong nextRefreshMs = new AtomicLong(Long.MIN_VALUE);
     private volatile @Nullable Snapshot snapshot;
     private volatile @Nullable Confirmation confirmation;
     private volatile int reportedPartitionCount;
@@ -167,6 +171,15 @@ final class Routing {
         int changes = metas.changes();
         FutureCallbacks.forward(query(List.of()).thenApply(found -> adopt(found, changes)), answer);
         return answer;
+    }
+
+    /** Refreshes in the background, unless that was done a moment ago. */
+    void refreshSoon() {
+        long nowMs = loop.nowMs();
+        long dueMs = nextRefreshMs.get();
+        if (nowMs >= dueMs && nextRefreshMs.compareAndSet(dueMs, nowMs + Pauses.jittered(REFRESH_GAP_MS))) {
+            var unused = refresh();
+        }
     }
 
     /** Queries one partition, which is cheap for an app of any size, and all of them only if the name has moved. */

@@ -77,8 +77,8 @@ final class ScanCursor {
 
     private CompletableFuture<ScanResponse> requestBatch() {
         return contextId < 0
-                ? calls.read(DataRpcs.GET_SCANNER, opening.deepCopy(), target, this::described)
-                : calls.read(DataRpcs.SCAN, new ScanRequest().setContextId(contextId), target, this::described);
+                ? calls.scan(DataRpcs.GET_SCANNER, opening.deepCopy(), target, this::described)
+                : calls.scan(DataRpcs.SCAN, new ScanRequest().setContextId(contextId), target, this::described);
     }
 
     private CompletableFuture<List<KeyValue>> take(ScanResponse reply) {

@@ -1,6 +1,12 @@
 package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.wire.data.BatchGetResponse;
+import dev.sluice.wire.data.CountResponse;
+import dev.sluice.wire.data.MultiGetResponse;
+import dev.sluice.wire.data.ReadResponse;
+import dev.sluice.wire.data.TtlResponse;
+import org.apache.thrift.TBase;
 
 /** The RocksDB status codes in the replies to data requests. */
 final class StorageStatus {
@@ -34,5 +40,22 @@ final class StorageStatus {
         ErrorCode error =
                 status == INVALID_ARGUMENT ? ErrorCode.ERR_INVALID_PARAMETERS : ErrorCode.ERR_LOCAL_APP_FAILURE;
         return new ClientException(error, what + ": the storage engine returned status " + status + " (" + name + ")");
+    }
+
+    /** True if the reply to a read reports an error in its body. A missing row or a truncated result is no error. */
+    static boolean isFailedRead(TBase<?, ?> reply) {
+        int status = OK;
+        if (reply instanceof ReadResponse read) {
+            status = read.getError();
+        } else if (reply instanceof TtlResponse ttl) {
+            status = ttl.getError();
+        } else if (reply instanceof MultiGetResponse rows) {
+            status = rows.getError();
+        } else if (reply instanceof BatchGetResponse batch) {
+            status = batch.getError();
+        } else if (reply instanceof CountResponse count) {
+            return count.getError() != OK || count.getCount() < 0;
+        }
+        return status != OK && status != NOT_FOUND && status != INCOMPLETE;
     }
 }

@@ -47,6 +47,7 @@ public final class Table {
     /** The batch size of {@link #removeRange}. */
     private static final int REMOVE_ROWS = 100;
 
+    private static final int EXTRA_PERCENT = 10;
     private static final int FOREVER = 0;
     private static final int KEEP_TTL = 0;
     private static final int CLEAR_TTL = -1;
@@ -78,6 +79,23 @@ public final class Table {
      */
     public Table atEpoch(long epoch) {
         return new Table(calls.atEpoch(epoch));
+    }
+
+    /** Like {@link #withHedgedReads(int, int)}, with at most 10% extra requests. */
+    public Table withHedgedReads(int delayMs) {
+        return withHedgedReads(delayMs, EXTRA_PERCENT);
+    }
+
+    /**
+     * Returns a view of this table whose reads also ask a secondary if the primary is slow or unavailable. The first answer wins. A
+     * secondary's answer may lack the latest writes, including this client's. Writes, scans and {@code count} use only the primary.
+     *
+     * @param delayMs how long a read waits for the primary alone; at least 1. At most a third of the timeout is used
+     * @param extraPercent the maximum number of extra requests per 100 reads, from 0 to 100. Requests that replace those to an unavailable
+     *     primary are not limited
+     */
+    public Table withHedgedReads(int delayMs, int extraPercent) {
+        return new Table(calls.hedged(delayMs, extraPercent));
     }
 
     /** Writes a row that does not expire, unless the table has a default TTL. */

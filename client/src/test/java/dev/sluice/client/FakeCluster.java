@@ -51,6 +51,7 @@ final class FakeCluster {
     static final List<HostPort> REPLICAS = List.of(
             new HostPort("127.0.0.1", 34801), new HostPort("127.0.0.1", 34802), new HostPort("127.0.0.1", 34803));
 
+    private final EventLoop loop;
     final InProcessRpc rpc;
     /** By partition; null if the partition has no primary. */
     final Map<Integer, @Nullable HostPort> primaries = new HashMap<>();
@@ -76,10 +77,17 @@ final class FakeCluster {
     int appId = APP_ID;
 
     boolean isRenamed;
+    /** Whether the other replica servers are secondaries of each partition. */
+    boolean hasSecondaries;
+    /** How long each server takes to reply. */
+    final Map<HostPort, Integer> delaysMs = new HashMap<>();
+
+    int backupRequests;
     final Set<Integer> dropped = new HashSet<>();
     private final Map<Integer, Integer> partitionCounts = new HashMap<>(Map.of(APP_ID, PARTITIONS));
 
     FakeCluster(EventLoop loop) {
+        this.loop = loop;
         rpc = new InProcessRpc(loop);
         for (int i = 0; i < PARTITIONS; i++) {
             primaries.put(i, REPLICAS.get(i % REPLICAS.size()));
@@ -189,10 +197,13 @@ final class FakeCluster {
                 .setPartitionCount(partitionCount(appId))
                 .setIsStateful(true);
         for (int i = 0; i < partitionCount(appId); i++) {
+            List<HostPort> secondaries = new ArrayList<>(hasSecondaries ? REPLICAS : List.of());
+            secondaries.remove(primaries.get(i));
             reply.addToPartitions(new PartitionConfiguration()
                     .setPid(Wire.gpid(new Gpid(appId, i)))
                     .setBallot(ballots.getOrDefault(i, 3L))
                     .setMaxReplicaCount(1)
+                    .setSecondaries(Wire.addresses(secondaries))
                     .setPrimary(Wire.addressOrNone(primaries.get(i))));
         }
         return reply;
@@ -319,6 +330,7 @@ final class FakeCluster {
         rpc.server(address).on(code, Access.CLIENTS, (caller, header, request, responder) -> {
             List<ErrorCode> scripted = refusals.getOrDefault(address, List.of());
             Gpid partition = header.gpid();
+            backupRequests += header.backupRequest() ? 1 : 0;
             if (!scripted.isEmpty()) {
                 ErrorCode error = scripted.remove(0);
                 if (error == ErrorCode.ERR_TIMEOUT) {
@@ -327,13 +339,19 @@ final class FakeCluster {
                 responder.fail(error);
             } else if (dropped.contains(partition.appId())) {
                 responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
-            } else if (!address.equals(primaries.get(partition.partitionIndex()))) {
+            } else if (!address.equals(primaries.get(partition.partitionIndex())) && !header.backupRequest()) {
                 responder.fail(ErrorCode.ERR_INVALID_STATE);
             } else {
                 // A code has one pair of types.
                 @SuppressWarnings("unchecked")
                 Function<Q, R> answer = (Function<Q, R>) answers.get(code.taskCode());
-                responder.reply(answer == null ? serve.serve(partition, request) : answer.apply(request));
+                R reply = answer == null ? serve.serve(partition, request) : answer.apply(request);
+                Integer delayMs = delaysMs.get(address);
+                if (delayMs == null) {
+                    responder.reply(reply);
+                } else {
+                    loop.schedule(delayMs, () -> responder.reply(reply));
+                }
             }
         });
     }
