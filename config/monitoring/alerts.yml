@@ -153,7 +153,7 @@ groups:
 
       # The threshold must be the bound of a bucket, because quantiles in between are interpolated. Scans and counts may take any time.
       - alert: SluiceReadsSlow
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(rpc_server_latency_seconds_bucket{code=~"RPC_RRDB_RRDB_(GET|MULTI_GET|BATCH_GET|TTL)"}[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(rpc_server_latency_seconds_bucket{code=~"RPC_RRDB_RRDB_(GET|MULTI_GET|BATCH_GET|GET_ENTITIES|TTL)"}[5m]))) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:

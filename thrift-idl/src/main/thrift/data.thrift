@@ -164,6 +164,40 @@ struct BatchGetResponse {
     6: string server = "";
 }
 
+// get_entities is Sluice's own. It reads many hash keys from several partitions of the header's app on one server.
+
+// Hash keys of which the same rows are read.
+struct EntityGroup {
+    1: list<base.Blob> hashKeys = [];
+    // Strictly ascending. Empty for all rows.
+    2: list<base.Blob> sortKeys = [];
+}
+
+// What is read from one snapshot of one partition.
+struct EntityPart {
+    1: i32 partitionIndex;
+    // As in the header of a request to that partition.
+    2: i64 partitionHash;
+    3: list<EntityGroup> groups = [];
+}
+
+struct GetEntitiesRequest {
+    1: list<EntityPart> parts = [];
+}
+
+struct EntityPartResult {
+    // The header error that a request to that partition alone would get.
+    1: base.WireErrorCode err = {};
+    // Entries as in the class PackedEntries, for each hash key in request order: the value of each named sort key, which is absent
+    // if there is no such row; or the sort key and the value of each row, followed by an absent entry.
+    2: list<base.Blob> chunks = [];
+}
+
+struct GetEntitiesResponse {
+    // One for each part, in request order.
+    1: list<EntityPartResult> results = [];
+}
+
 struct IncrRequest {
     1: base.Blob key = {};
     2: i64 increment;

@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
+import dev.sluice.common.rpc.RpcClient;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -49,6 +50,15 @@ final class Calls {
 
     Calls atEpoch(long epoch) {
         return new Calls(table, hedging, context.at(new EpochReads(epoch)));
+    }
+
+    /** Returns a view whose requests go through another transport. */
+    Calls through(RpcClient transport) {
+        return new Calls(table, context.through(transport));
+    }
+
+    PartitionCall.Context context() {
+        return context;
     }
 
     private void requireWritable(Supplier<String> what) {

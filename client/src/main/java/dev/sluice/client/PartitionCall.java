@@ -40,6 +40,10 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             return new Context(routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch, appId, hedging);
         }
 
+        Context through(RpcClient transport) {
+            return new Context(routing, transport, loop, pauses, options, epoch, appId, hedging);
+        }
+
         Context at(EpochReads reads) {
             return new Context(routing, rpc, loop, pauses, options, reads, appId, hedging);
         }

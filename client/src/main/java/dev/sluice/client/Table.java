@@ -53,9 +53,15 @@ public final class Table {
     private static final int CLEAR_TTL = -1;
 
     private final Calls calls;
+    private final EntityFallback fallback;
 
     Table(Calls calls) {
+        this(calls, new EntityFallback(calls.context().rpc(), calls.context().loop()));
+    }
+
+    private Table(Calls calls, EntityFallback fallback) {
         this.calls = calls;
+        this.fallback = fallback;
     }
 
     public String name() {
@@ -64,7 +70,7 @@ public final class Table {
 
     /** Returns a view of this table with a different operation timeout. For scans, the timeout applies to each batch. */
     public Table withTimeoutMs(int timeoutMs) {
-        return new Table(calls.withTimeoutMs(timeoutMs));
+        return new Table(calls.withTimeoutMs(timeoutMs), fallback);
     }
 
     /**
@@ -78,7 +84,7 @@ public final class Table {
      * @throws IllegalArgumentException if the epoch is not positive
      */
     public Table atEpoch(long epoch) {
-        return new Table(calls.atEpoch(epoch));
+        return new Table(calls.atEpoch(epoch), fallback);
     }
 
     /** Like {@link #withHedgedReads(int, int)}, with at most 10% extra requests. */
@@ -95,7 +101,7 @@ public final class Table {
      *     primary are not limited
      */
     public Table withHedgedReads(int delayMs, int extraPercent) {
-        return new Table(calls.hedged(delayMs, extraPercent));
+        return new Table(calls.hedged(delayMs, extraPercent), fallback);
     }
 
     /** Writes a row that does not expire, unless the table has a default TTL. */
@@ -314,7 +320,8 @@ public final class Table {
      */
     public CompletableFuture<List<Cell>> multiGetAll(byte[] hashKey, MultiGetQuery query) {
         PartitionTarget.ofHashKey(hashKey);
-        return calls.onOneApp((bound, snapshot) -> new Table(bound).multiGetAll(hashKey, query, new ArrayDeque<>()));
+        return calls.onOneApp(
+                (bound, snapshot) -> new Table(bound, fallback).multiGetAll(hashKey, query, new ArrayDeque<>()));
     }
 
     /** Counts the rows of a non-empty hash key. Fails with {@code ERR_TIMEOUT} if counting exceeds the server's time limit. */
@@ -346,11 +353,29 @@ public final class Table {
     }
 
     /**
-     * Reads rows from any partitions. The result has one entry per key, in the same order, which is empty if the row does not exist. Sends
-     * one request per partition and per 1,000 keys, and fails if any request fails.
+     * Reads rows from any partitions. The result has one entry per key, in the same order, which is empty if the row does not exist.
+     * Otherwise like {@link #getEntities}.
      */
     public CompletableFuture<List<Optional<byte[]>>> batchGet(List<RowKey> keys) {
-        return calls.onOneApp((bound, snapshot) -> new BatchGet(bound, keys).start(snapshot));
+        return CompletableFuture.completedFuture(keys)
+                .thenCompose(all -> getEntities(all.stream()
+                        .map(key -> EntityQuery.of(key.hashKey(), key.sortKey()))
+                        .toList()))
+                .thenApply(entities ->
+                        entities.stream().map(entity -> entity.value(0)).toList());
+    }
+
+    /**
+     * Reads many entities (hash keys) from any partitions, with one request per server. The result has one entity per query, in the same
+     * order. Each entity is complete and comes from one snapshot; different entities may come from different snapshots, but all come from
+     * the same app.
+     *
+     * <p>Fails if any partition cannot be read, so an absent value always means that the row does not exist. Fails with {@code
+     * ERR_INVALID_DATA} if up to 1,000 entities of one partition exceed the server's limit for one reply, which is at most 64 MiB.
+     */
+    public CompletableFuture<List<Entity>> getEntities(List<EntityQuery> queries) {
+        List<EntityQuery> all = List.copyOf(queries);
+        return calls.onOneApp((bound, routing) -> new EntityRead(bound, fallback, all).start(routing));
     }
 
     /**

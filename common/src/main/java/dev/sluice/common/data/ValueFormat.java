@@ -54,6 +54,11 @@ public enum ValueFormat {
         return hasTimetag() ? ByteBuffer.wrap(storedValue).getLong(headerBytes - TIMETAG_BYTES) : 0;
     }
 
+    /** The offset of the user data in a value. */
+    public int headerBytes() {
+        return headerBytes;
+    }
+
     /** Returns a copy of the value without its header. */
     public byte[] userData(byte[] storedValue) {
         return Arrays.copyOfRange(storedValue, headerBytes, storedValue.length);

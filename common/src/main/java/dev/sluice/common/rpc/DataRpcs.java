@@ -10,6 +10,8 @@ import dev.sluice.wire.data.CheckAndMutateResponse;
 import dev.sluice.wire.data.CheckAndSetRequest;
 import dev.sluice.wire.data.CheckAndSetResponse;
 import dev.sluice.wire.data.CountResponse;
+import dev.sluice.wire.data.GetEntitiesRequest;
+import dev.sluice.wire.data.GetEntitiesResponse;
 import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.IncrResponse;
@@ -60,6 +62,13 @@ public final class DataRpcs {
 
     public static final Rpc<BatchGetRequest, BatchGetResponse> BATCH_GET =
             new Rpc<>("RPC_RRDB_RRDB_BATCH_GET", BatchGetRequest::new, BatchGetResponse::new);
+
+    /** The header names the app and any of the request's partitions. Older servers and Pegasus have no handler for it. */
+    public static final Rpc<GetEntitiesRequest, GetEntitiesResponse> GET_ENTITIES =
+            new Rpc<>("RPC_RRDB_RRDB_GET_ENTITIES", GetEntitiesRequest::new, GetEntitiesResponse::new);
+
+    /** The maximum number of parts in a {@link #GET_ENTITIES} request. */
+    public static final int ENTITY_PARTS_MAX = 256;
 
     /** The blob is the hash key, without a length prefix. */
     public static final Rpc<Blob, CountResponse> SORTKEY_COUNT =

@@ -37,6 +37,12 @@ public record RequestHeader(
         return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bytes, epoch);
     }
 
+    /** Returns a copy for another partition of the same app. */
+    public RequestHeader forPartition(int partitionIndex, long hash) {
+        return new RequestHeader(
+                new Gpid(gpid.appId(), partitionIndex), timeoutMs, hash, backupRequest, bodyBytes, epoch);
+    }
+
     /** Returns a copy that reads at the given epoch, which any member may serve. */
     public RequestHeader atEpoch(long number) {
         return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, number);

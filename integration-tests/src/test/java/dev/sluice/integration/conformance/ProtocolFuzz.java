@@ -24,7 +24,10 @@ import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.data.BatchGetRequest;
 import dev.sluice.wire.data.CheckAndMutateRequest;
 import dev.sluice.wire.data.CheckAndSetRequest;
+import dev.sluice.wire.data.EntityGroup;
+import dev.sluice.wire.data.EntityPart;
 import dev.sluice.wire.data.FullKey;
+import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.KeyValue;
@@ -301,6 +304,10 @@ final class ProtocolFuzz {
                         "RPC_RRDB_RRDB_MULTI_GET",
                         new MultiGetRequest().setHashKey(part).setSortKeys(List.of(part))),
                 Map.entry("RPC_RRDB_RRDB_BATCH_GET", new BatchGetRequest().setKeys(List.of(new FullKey(part, part)))),
+                Map.entry(
+                        "RPC_RRDB_RRDB_GET_ENTITIES",
+                        new GetEntitiesRequest(
+                                List.of(new EntityPart(0, 0, List.of(new EntityGroup(List.of(part), List.of(part))))))),
                 Map.entry("RPC_RRDB_RRDB_GET_SCANNER", new GetScannerRequest().setStartKey(key)),
                 Map.entry("RPC_RRDB_RRDB_SCAN", new ScanRequest(random.nextLong())),
                 Map.entry("RPC_RRDB_RRDB_CLEAR_SCANNER", WireLong.of(random.nextLong())),

@@ -77,8 +77,11 @@ import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.data.BatchGetRequest;
 import dev.sluice.wire.data.CheckAndMutateRequest;
 import dev.sluice.wire.data.CheckAndSetRequest;
+import dev.sluice.wire.data.EntityGroup;
+import dev.sluice.wire.data.EntityPart;
 import dev.sluice.wire.data.FilterType;
 import dev.sluice.wire.data.FullKey;
+import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.KeyValue;
@@ -183,6 +186,8 @@ final class SampleRequests {
                         .setSortKeyFilterType(FilterType.FT_MATCH_PREFIX)
                         .setSortKeyFilterPattern(KEY));
         replica(DataRpcs.BATCH_GET, new BatchGetRequest(List.of(new FullKey(new Blob(), KEY))));
+        EntityGroup entities = new EntityGroup(List.of(KEY), List.of(KEY));
+        replica(DataRpcs.GET_ENTITIES, new GetEntitiesRequest(List.of(new EntityPart(0, 0, List.of(entities)))));
         replica(
                 DataRpcs.GET_SCANNER,
                 new GetScannerRequest().setStopKey(STORED_KEY).setBatchSize(1));

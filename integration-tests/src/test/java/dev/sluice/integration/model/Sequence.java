@@ -18,6 +18,7 @@ import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.BatchReads;
 import dev.sluice.integration.model.AppModel.Contents;
 import dev.sluice.integration.model.SequenceCluster.ShellResult;
 import dev.sluice.replica.engine.testing.NewerDataOracle;
@@ -34,6 +35,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
@@ -468,6 +470,11 @@ final class Sequence {
         admin.awaitHealthy(app, 60_000);
         Map<String, String> found = scan();
         assertThat(found).as("rows").isEqualTo(model.rows());
+        BatchReads.assertRows(
+                cluster.table(app),
+                SequenceCluster.SORT_KEY,
+                IntStream.range(0, KEYS).mapToObj(i -> "k" + i).toList(),
+                found::get);
         // Secondaries apply the last write a moment after their primary.
         eventually().ignoreExceptions().untilAsserted(() -> {
             ReplicaDigests digests = ReplicaDigests.of(admin, cluster.servers(), appId, partitions);

@@ -27,6 +27,7 @@ import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.integration.BatchReads;
 import dev.sluice.integration.meta.Writer;
 import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
@@ -174,6 +175,7 @@ final class UpgradeTest {
             Table table = client.table(app);
             table.put(bytes("load-0"), new byte[0], bytes("written")).join();
             table.put(bytes("not loaded"), new byte[0], bytes("written")).join();
+            BatchReads.assertRows(table, new byte[0], List.of("load-0", "not loaded"), key -> "written");
 
             admin.startBulkLoad(buildFileSet(app, mode, SMALL_ROWS));
             awaitSuccess(app);

@@ -2,14 +2,28 @@ package dev.sluice.integration.security;
 
 import static dev.sluice.integration.security.SecureCluster.DENIED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.client.EntityQuery;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.net.HostNames;
+import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcClient;
+import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
+import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.security.AppAccess;
+import dev.sluice.common.security.Tls;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.data.EntityPart;
+import dev.sluice.wire.data.GetEntitiesRequest;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -270,6 +284,37 @@ class AppIsolationTest {
 
         assertThat(cluster.fail("carl", ours, load(ours, "onebox"))).contains(DENIED);
         cluster.run("olga", ours, load(ours, "onebox"));
+    }
+
+    /** The header's partition is not on the server, and so has no access lists. */
+    @Test
+    void aBatchReadNeedsTheRightOnEachOfItsPartitions() {
+        List<EntityQuery> secret = List.of(EntityQuery.all("key".getBytes(StandardCharsets.UTF_8)));
+        assertThat(cluster.client("dora")
+                        .table(theirs)
+                        .getEntities(secret)
+                        .join()
+                        .get(0)
+                        .size())
+                .isOne();
+        assertThatThrownBy(() ->
+                        cluster.client("ben").table(theirs).getEntities(secret).join())
+                .hasMessageContaining("ERR_ACL_DENY");
+
+        Gpid absent = new Gpid(cluster.client("root").admin().app(theirs).getAppId(), 99);
+        GetEntitiesRequest request =
+                new GetEntitiesRequest(List.of(new EntityPart(99, 0, List.of()), new EntityPart(0, 0, List.of())));
+        Tls tls = Tls.ofClient(cluster.tls("ben"), List.of(cluster.meta()), HostNames.SYSTEM);
+        try (RpcIo io = RpcIo.start("batch-read-io", 1);
+                RpcClient rpc = new NettyRpcClient(io, null, RpcLimits.DEFAULT, tls)) {
+            assertThatThrownBy(() -> rpc.call(
+                                    cluster.replica(),
+                                    DataRpcs.GET_ENTITIES,
+                                    RequestHeader.toPartition(absent, 30_000, 0),
+                                    request)
+                            .join())
+                    .hasMessageContaining("ERR_ACL_DENY");
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.PackedEntries;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.AdminRpcs;
@@ -26,14 +27,19 @@ import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import dev.sluice.wire.data.CasCheckType;
 import dev.sluice.wire.data.CheckAndSetRequest;
+import dev.sluice.wire.data.EntityGroup;
+import dev.sluice.wire.data.EntityPart;
+import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.data.IncrRequest;
 import dev.sluice.wire.data.UpdateRequest;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
@@ -184,13 +190,38 @@ final class Workload {
     private void get(Client client, int number, HostPort primary) {
         byte[] key = key(number);
         long begunAt = cluster.world().events();
+        Consumer<byte @Nullable []> onRead = value -> {
+            String found = value == null ? null : new String(value, UTF_8);
+            client.lastRead.put(number, Optional.ofNullable(found));
+            remember(client, key, new Get(found), begunAt, true);
+            cluster.world().count("reads");
+        };
+        if (begunAt % 4 == 0) {
+            EntityGroup row =
+                    new EntityGroup(List.of(Blob.of(StoredKey.hashKey(key))), List.of(Blob.of(StoredKey.sortKey(key))));
+            EntityPart part = new EntityPart(indexOf(key), PartitionHash.ofStoredKey(key), List.of(row));
+            call(
+                    client,
+                    key,
+                    primary,
+                    DataRpcs.GET_ENTITIES,
+                    new GetEntitiesRequest(List.of(part)),
+                    (reply, failure) -> {
+                        if (reply != null
+                                && Wire.error(reply.getResults().get(0).getErr())
+                                        .isOk()) {
+                            onRead.accept(new PackedEntries.Reader(
+                                            reply.getResults().get(0).getChunks())
+                                    .next());
+                        } else if (reply != null) {
+                            refresh(client);
+                        }
+                    });
+            return;
+        }
         call(client, key, primary, DataRpcs.GET, Blob.of(key), (reply, failure) -> {
             if (reply != null && (reply.getError() == 0 || reply.getError() == NOT_FOUND)) {
-                String found =
-                        reply.getError() == 0 ? new String(reply.getValue().bytes(), UTF_8) : null;
-                client.lastRead.put(number, Optional.ofNullable(found));
-                remember(client, key, new Get(found), begunAt, true);
-                cluster.world().count("reads");
+                onRead.accept(reply.getError() == 0 ? reply.getValue().bytes() : null);
             }
         });
     }

@@ -18,6 +18,7 @@ import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.demo.ReplicaDigests;
+import dev.sluice.integration.BatchReads;
 import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -184,6 +186,11 @@ final class ModeledApp {
         assertThat(found)
                 .as("day %s: rows of %s", cluster.clock().day(), name())
                 .containsExactlyInAnyOrderEntriesOf(expected);
+        BatchReads.assertRows(
+                table,
+                SORT_KEY,
+                expected.keySet(),
+                key -> Objects.requireNonNull(expected.get(key)).text());
     }
 
     private static RowSource source(Map<String, Value> loaded) {

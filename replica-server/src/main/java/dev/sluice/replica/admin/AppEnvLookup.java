@@ -1,5 +1,6 @@
 package dev.sluice.replica.admin;
 
+import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.server.RpcAuthorizer;
 import dev.sluice.replica.driver.Replica;
@@ -7,6 +8,7 @@ import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,11 @@ public record AppEnvLookup(Replicas replicas) implements RpcAuthorizer.Apps {
         // The sender chooses the header, so it must not decide about a command that ignores it.
         if (request instanceof Command command) {
             return RpcAuthorizer.findAppId(command).map(this::envsOf).orElse(List.of());
+        }
+        if (request instanceof GetEntitiesRequest entities) {
+            return entities.getParts().stream()
+                    .map(part -> envsOf(replicas.find(new Gpid(header.gpid().appId(), part.getPartitionIndex()))))
+                    .toList();
         }
         return header.gpid().appId() > 0 ? List.of(envsOf(replicas.find(header.gpid()))) : List.of();
     }

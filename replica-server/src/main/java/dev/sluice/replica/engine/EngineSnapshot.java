@@ -1,5 +1,8 @@
 package dev.sluice.replica.engine;
 
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A consistent view of a partition's rows at one decree. Thread-safe, but its cursors are not. */
@@ -11,6 +14,17 @@ public interface EngineSnapshot extends AutoCloseable {
     default byte @Nullable [] getFromMemory(byte[] key) {
         return ReadableRows.NOT_IN_MEMORY;
     }
+
+    /**
+     * Passes the result of {@link #get} for each key to the consumer, in order. Only a bounded number of bytes is read ahead of the
+     * consumer, so it can limit memory use by throwing.
+     */
+    default void getAll(List<byte[]> keys, Consumer<byte @Nullable []> values) {
+        keys.forEach(key -> values.accept(get(key)));
+    }
+
+    /** Opens a cursor for reading many short ranges. One thread must open, use and close it. */
+    RangeCursor rangeCursor();
 
     /** Opens a cursor over the rows in key order. It is not positioned yet. */
     Cursor cursor();
@@ -28,6 +42,27 @@ public interface EngineSnapshot extends AutoCloseable {
 
     @Override
     void close();
+
+    /** Iterates over one range of rows after another, without allocating per row. It may return a restore's tombstones, which have expired. */
+    interface RangeCursor extends AutoCloseable {
+        /** The maximum length of the end of a range, which suffices for the end of any hash key. */
+        int END_BYTES_MAX = 1 << 16;
+
+        /** Moves to the first row from {@code start}, inclusive, to {@code end}, exclusive. Returns false if there is none. */
+        boolean seek(byte[] start, byte[] end);
+
+        /** Moves to the next row of the range. Returns false if there is none. */
+        boolean next();
+
+        /** The key, in the buffer's array from 0 to its limit. Valid until the cursor moves. */
+        ByteBuffer key();
+
+        /** The stored value, in the same form as the key. */
+        ByteBuffer value();
+
+        @Override
+        void close();
+    }
 
     /** A bidirectional iterator over rows. */
     interface Cursor extends ForwardCursor {

@@ -4,7 +4,10 @@ import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -15,6 +18,12 @@ import org.rocksdb.Snapshot;
 /** A RocksDB snapshot of one generation. It pins the generation and the engine, and is itself pinned by its cursors. */
 final class RocksSnapshot implements EngineSnapshot {
     private static final long READ_AHEAD_BYTES = 1024 * 1024;
+
+    /** RocksDB works on 32 keys at a time; more per call only save calls. */
+    private static final int LOOKUP_KEYS = 128;
+
+    /** A batched lookup gives up on its remaining keys once its values are this large. */
+    private static final long LOOKUP_BYTES = 1024 * 1024;
 
     private final Path directory;
     private final NativeRefCount<View> view;
@@ -32,7 +41,7 @@ final class RocksSnapshot implements EngineSnapshot {
             this.generation = generation;
             family = generation.get();
             snapshot = family.database().db().getSnapshot();
-            options = new ReadOptions().setSnapshot(snapshot);
+            options = new ReadOptions().setSnapshot(snapshot).setValueSizeSoftLimit(LOOKUP_BYTES);
             fromMemory = new ReadOptions().setSnapshot(snapshot).setReadTier(ReadTier.BLOCK_CACHE_TIER);
             all = new ReadOptions().setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD_BYTES);
         }
@@ -67,6 +76,38 @@ final class RocksSnapshot implements EngineSnapshot {
         try (Pin<View> pin = view.pin()) {
             return pin.get().family.getFromMemory(pin.get().fromMemory, key);
         }
+    }
+
+    @Override
+    public void getAll(List<byte[]> keys, Consumer<byte @Nullable []> values) {
+        try (Pin<View> pin = view.pin()) {
+            Family family = pin.get().family;
+            ReadOptions options = pin.get().options;
+            for (int from = 0; from < keys.size(); from += LOOKUP_KEYS) {
+                List<byte[]> some = keys.subList(from, Math.min(keys.size(), from + LOOKUP_KEYS));
+                List<byte[]> found = family.database()
+                        .db()
+                        .multiGetAsList(options, Collections.nCopies(some.size(), family.handle()), some);
+                for (int i = 0; i < some.size(); i++) {
+                    // The Java binding returns null for a missing row, but also for a corrupt block, an I/O error and a
+                    // key
+                    // beyond the size limit. Only a single lookup tells them apart.
+                    byte[] value = found.get(i);
+                    values.accept(
+                            value == null
+                                    ? family.get(options, some.get(i))
+                                    : family.database().hideTombstone(value));
+                }
+            }
+        } catch (RocksDBException e) {
+            throw RocksEngine.failure(directory, "a row cannot be read", e);
+        }
+    }
+
+    @Override
+    public RangeCursor rangeCursor() {
+        Pin<View> pin = view.pin();
+        return new RocksRangeCursor(directory, pin.get().family, pin.get().snapshot, pin::close);
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
@@ -25,6 +26,8 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.BatchGetRequest;
 import dev.sluice.wire.data.BatchGetResponse;
 import dev.sluice.wire.data.CountResponse;
+import dev.sluice.wire.data.EntityPart;
+import dev.sluice.wire.data.EntityPartResult;
 import dev.sluice.wire.data.FullData;
 import dev.sluice.wire.data.FullKey;
 import dev.sluice.wire.data.KeyValue;
@@ -34,6 +37,7 @@ import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.ScanResponse;
 import dev.sluice.wire.data.TtlResponse;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -44,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Handles get, ttl, multi_get, batch_get, sortkey_count and scans. */
+/** Handles get, ttl, multi_get, batch_get, get_entities, sortkey_count and scans. */
 final class ReadHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(ReadHandlers.class);
     private static final int ROWS_BETWEEN_DEADLINE_CHECKS = 256;
@@ -113,7 +117,7 @@ final class ReadHandlers {
      */
     private record Read<Q extends TBase<?, ?>, R extends TBase<?, ?>>(
             RequestKind kind,
-            Rpc<Q, R> rpc,
+            Rpc<?, ?> rpc,
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
             boolean isForeground,
@@ -181,6 +185,7 @@ final class ReadHandlers {
                         scans.continueScan(replica.gpid(), replica.rows(), rules, request.getContextId(), memory)),
                 reply -> bytesOf(reply.getKvs()),
                 false);
+        onEntities(handlers);
         handlers.onOneWay(
                 DataRpcs.CLEAR_SCANNER,
                 Access.CLIENTS,
@@ -212,7 +217,46 @@ final class ReadHandlers {
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
             boolean isForeground) {
-        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+        handlers.on(rpc, Access.CLIENTS, handler(kind, rpc, routing, reading, bytesOf, isForeground));
+    }
+
+    /** Each part is admitted, throttled, read and counted like a batch_get to its partition. */
+    private void onEntities(RpcHandlers handlers) {
+        RpcHandlers.Handler<EntityPart, EntityPartResult> ofPart = handler(
+                RequestKind.BATCH_GET,
+                DataRpcs.GET_ENTITIES,
+                ReadRouting.ENTITIES,
+                this::entities,
+                result -> result.getChunks().stream()
+                        .mapToLong(chunk -> chunk.bytes().length)
+                        .sum(),
+                true);
+        handlers.on(DataRpcs.GET_ENTITIES, Access.CLIENTS, (caller, header, request, responder) -> {
+            List<EntityPart> parts = request.getParts();
+            if (parts.isEmpty() || parts.size() > DataRpcs.ENTITY_PARTS_MAX) {
+                responder.fail(ErrorCode.ERR_INVALID_DATA);
+                return;
+            }
+            EntityReply reply = new EntityReply(parts.size(), responder);
+            for (int i = 0; i < parts.size(); i++) {
+                EntityPart part = parts.get(i);
+                ofPart.handle(
+                        caller,
+                        header.forPartition(part.getPartitionIndex(), part.getPartitionHash()),
+                        part,
+                        reply.ofPart(i));
+            }
+        });
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers.Handler<Q, R> handler(
+            RequestKind kind,
+            Rpc<?, ?> rpc,
+            ReadRouting<Q> routing,
+            Reading<Q, R> reading,
+            ToLongFunction<R> bytesOf,
+            boolean isForeground) {
+        return (caller, header, request, responder) -> {
             Replica replica = gates.find(header.gpid(), responder);
             if (replica == null) {
                 return;
@@ -233,7 +277,7 @@ final class ReadHandlers {
             } else {
                 admission.refuse(verdict, responder);
             }
-        });
+        };
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
@@ -409,10 +453,15 @@ final class ReadHandlers {
         Gpid gpid = replica.gpid();
         List<FullData> found = new ArrayList<>();
         LiveRows live = live(replica, rules);
+        Iterator<FullKey> keys = request.getKeys().iterator();
+        List<byte[]> storedKeys = request.getKeys().stream()
+                .map(key ->
+                        StoredKey.of(key.getHashKey().bytes(), key.getSortKey().bytes()))
+                .toList();
         try (EngineSnapshot snapshot = rows.snapshot()) {
-            for (FullKey key : request.getKeys()) {
-                byte[] value = live.of(snapshot.get(
-                        StoredKey.of(key.getHashKey().bytes(), key.getSortKey().bytes())));
+            snapshot.getAll(storedKeys, stored -> {
+                FullKey key = keys.next();
+                byte[] value = live.of(stored);
                 if (value != null) {
                     byte[] data = rules.values().userData(value);
                     memory.reserveRow((long) key.getHashKey().bytes().length
@@ -420,7 +469,7 @@ final class ReadHandlers {
                             + data.length);
                     found.add(new FullData(key.getHashKey(), key.getSortKey(), Blob.of(data)));
                 }
-            }
+            });
         }
         return new BatchGetResponse()
                 .setError(request.getKeys().isEmpty() ? StatusCode.INVALID_ARGUMENT : StatusCode.OK)
@@ -428,6 +477,15 @@ final class ReadHandlers {
                 .setAppId(gpid.appId())
                 .setPartitionIndex(gpid.partitionIndex())
                 .setServer(server);
+    }
+
+    private EntityPartResult entities(
+            Replica replica, ReadableRows rows, AppRules rules, EntityPart part, ReplyMemoryReserver memory) {
+        Deadline deadline = Deadline.after(limits.iterationMs(rules), clock);
+        try (EngineSnapshot snapshot = rows.snapshot();
+                EntityReader reader = new EntityReader(snapshot, live(replica, rules), deadline, memory)) {
+            return new EntityPartResult(Wire.error(ErrorCode.ERR_OK), reader.read(part));
+        }
     }
 
     private MultiGetResponse multiGet(

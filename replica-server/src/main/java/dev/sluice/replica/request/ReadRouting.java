@@ -4,6 +4,8 @@ import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.BatchGetRequest;
+import dev.sluice.wire.data.EntityGroup;
+import dev.sluice.wire.data.EntityPart;
 import dev.sluice.wire.data.FullKey;
 import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.MultiGetRequest;
@@ -28,6 +30,20 @@ interface ReadRouting<Q> {
             Blob hashed = key.getHashKey().bytes().length > 0 ? key.getHashKey() : key.getSortKey();
             if (!HASH_KEY.isCorrect(hashed, rules, partition)) {
                 return false;
+            }
+        }
+        return true;
+    };
+
+    /** The rows of an empty hash key are spread over all partitions, so they must be named. */
+    ReadRouting<EntityPart> ENTITIES = (part, rules, partition) -> {
+        for (EntityGroup group : part.getGroups()) {
+            for (Blob hashKey : group.getHashKeys()) {
+                boolean isEmpty = hashKey.bytes().length == 0;
+                if ((isEmpty && group.getSortKeysSize() != 1)
+                        || !HASH_KEY.isCorrect(isEmpty ? group.getSortKeys().get(0) : hashKey, rules, partition)) {
+                    return false;
+                }
             }
         }
         return true;

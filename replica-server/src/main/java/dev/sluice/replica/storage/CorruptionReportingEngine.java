@@ -6,6 +6,7 @@ import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.StoredFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -159,6 +160,19 @@ public final class CorruptionReportingEngine implements EngineMaintenance {
         }
 
         @Override
+        public void getAll(List<byte[]> keys, Consumer<byte @Nullable []> values) {
+            watch(() -> {
+                snapshot.getAll(keys, values);
+                return true;
+            });
+        }
+
+        @Override
+        public RangeCursor rangeCursor() {
+            return new WatchedRangeCursor(watch(snapshot::rangeCursor));
+        }
+
+        @Override
         public Cursor cursor() {
             return new WatchedCursor(watch(snapshot::cursor));
         }
@@ -176,6 +190,39 @@ public final class CorruptionReportingEngine implements EngineMaintenance {
         @Override
         public void close() {
             snapshot.close();
+        }
+    }
+
+    private final class WatchedRangeCursor implements EngineSnapshot.RangeCursor {
+        private final EngineSnapshot.RangeCursor cursor;
+
+        private WatchedRangeCursor(EngineSnapshot.RangeCursor cursor) {
+            this.cursor = cursor;
+        }
+
+        @Override
+        public boolean seek(byte[] start, byte[] end) {
+            return watch(() -> cursor.seek(start, end));
+        }
+
+        @Override
+        public boolean next() {
+            return watch(cursor::next);
+        }
+
+        @Override
+        public ByteBuffer key() {
+            return cursor.key();
+        }
+
+        @Override
+        public ByteBuffer value() {
+            return cursor.value();
+        }
+
+        @Override
+        public void close() {
+            cursor.close();
         }
     }
 

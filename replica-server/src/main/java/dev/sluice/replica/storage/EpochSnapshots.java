@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -243,6 +244,16 @@ public final class EpochSnapshots {
         @Override
         public byte @Nullable [] get(byte[] key) {
             return taken.get(key);
+        }
+
+        @Override
+        public void getAll(List<byte[]> keys, Consumer<byte @Nullable []> values) {
+            taken.getAll(keys, values);
+        }
+
+        @Override
+        public RangeCursor rangeCursor() {
+            return taken.rangeCursor();
         }
 
         @Override

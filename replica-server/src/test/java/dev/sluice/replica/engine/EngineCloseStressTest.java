@@ -154,6 +154,12 @@ class EngineCloseStressTest {
             List<Consumer<EngineSnapshot>> calls = List.of(
                     snapshot -> snapshot.get(KEY),
                     snapshot -> snapshot.getFromMemory(KEY),
+                    snapshot -> snapshot.getAll(List.of(KEY, KEY), value -> {}),
+                    snapshot -> {
+                        try (EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
+                            cursor.seek(KEY, new byte[] {-1});
+                        }
+                    },
                     snapshot -> snapshot.cursor().close(),
                     snapshot -> snapshot.cursorOfAll().close(),
                     snapshot -> snapshot.cursorWithTombstones().close());

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -428,6 +429,30 @@ final class RocksEngineTest extends EngineContract {
                 })
                 .isInstanceOf(EngineException.class)
                 .hasMessageContaining(".sst");
+    }
+
+    /** RocksDB's Java binding reports a failed key of a batched lookup like a missing one. */
+    @Test
+    void batchReadsDoNotTakeACorruptBlockForMissingRows() throws IOException {
+        byte[] key = {0, 1, 'k'};
+        try (Engine engine = open()) {
+            engine.apply(1, 0, List.of(new RowChange(key, new byte[100])));
+            engine.flush();
+        }
+        for (Path table : tables()) {
+            byte[] bytes = Files.readAllBytes(table);
+            if (new String(bytes, StandardCharsets.ISO_8859_1).contains("gen-0")) {
+                bytes[5] ^= (byte) 0xff;
+                Files.write(table, bytes);
+            }
+        }
+        try (Engine engine = open();
+                EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
+            assertThatThrownBy(() -> snapshot.getAll(List.of(key, key), value -> {}))
+                    .hasMessageContaining(".sst");
+            assertThatThrownBy(() -> cursor.seek(key, new byte[] {1})).hasMessageContaining(".sst");
+        }
     }
 
     @Test

@@ -46,6 +46,7 @@ final class RpcRights {
                         DataRpcs.GET,
                         DataRpcs.MULTI_GET,
                         DataRpcs.BATCH_GET,
+                        DataRpcs.GET_ENTITIES,
                         DataRpcs.SORTKEY_COUNT,
                         DataRpcs.TTL,
                         DataRpcs.GET_SCANNER,

@@ -3,6 +3,8 @@ package dev.sluice.replica.engine.testing;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NoSuchElementException;
@@ -30,6 +32,46 @@ final class InMemorySnapshot implements EngineSnapshot {
         requireOpen();
         requireIntact.run();
         return visible.get(key);
+    }
+
+    @Override
+    public RangeCursor rangeCursor() {
+        Cursor cursor = cursor();
+        return new RangeCursor() {
+            private byte[] bound = {};
+
+            @Override
+            public boolean seek(byte[] start, byte[] end) {
+                bound = end;
+                cursor.seek(start);
+                return isInRange();
+            }
+
+            @Override
+            public boolean next() {
+                cursor.next();
+                return isInRange();
+            }
+
+            @Override
+            public ByteBuffer key() {
+                return ByteBuffer.wrap(cursor.key());
+            }
+
+            @Override
+            public ByteBuffer value() {
+                return ByteBuffer.wrap(cursor.value());
+            }
+
+            @Override
+            public void close() {
+                cursor.close();
+            }
+
+            private boolean isInRange() {
+                return cursor.isValid() && Arrays.compareUnsigned(cursor.key(), bound) < 0;
+            }
+        };
     }
 
     @Override
