@@ -17,10 +17,7 @@ import dev.sluice.wire.data.Mutate;
 import dev.sluice.wire.data.MutateOperation;
 import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.UpdateResponse;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -292,36 +289,31 @@ public final class Table {
         if (sortKeys.isEmpty()) {
             return CompletableFuture.completedFuture(new MultiGetResult(List.of(), true));
         }
-        return multiGet(
-                hashKey,
-                new MultiGetRequest()
+        return rowsOf(hashKey)
+                .request(new MultiGetRequest()
                         .setHashKey(Blob.of(hashKey))
                         .setSortKeys(sortKeys.stream().map(Blob::of).toList()));
     }
 
     /**
-     * Returns the rows that match the query, in sort key order, using one request. The server stops after 3,000 rows, 30 MiB or 30 seconds
-     * and marks the result as incomplete; use {@link MultiGetQuery#behind} to continue.
+     * Returns the rows that match the query, in sort key order. The server stops after examining 3,000 rows, 30 MiB or 30 seconds and marks
+     * the result as incomplete; use {@link MultiGetQuery#behind} to continue. If all those rows were expired or filtered out, the client
+     * reads on, so an incomplete result is never empty.
      *
      * @param hashKey must not be empty
      */
     public CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, MultiGetQuery query) {
-        return multiGet(hashKey, query.toRequest(hashKey));
+        return rowsOf(hashKey).page(query.toRequest(hashKey));
     }
 
     /**
      * Returns all rows that match the query, in sort key order, using as many requests as needed. The query's limits apply to each request.
      * The result is not a snapshot: concurrent writes may or may not be included.
      *
-     * <p>Fails with {@code ERR_INCOMPLETE_DATA} if the filter rejects every row that one request may examine. A {@link #scan(byte[],
-     * ScanOptions) scan} has no such limit.
-     *
      * @param hashKey must not be empty
      */
     public CompletableFuture<List<Cell>> multiGetAll(byte[] hashKey, MultiGetQuery query) {
-        PartitionTarget.ofHashKey(hashKey);
-        return calls.onOneApp(
-                (bound, snapshot) -> new Table(bound, fallback).multiGetAll(hashKey, query, new ArrayDeque<>()));
+        return rowsOf(hashKey).all(hashKey, query);
     }
 
     /** Counts the rows of a non-empty hash key. Fails with {@code ERR_TIMEOUT} if counting exceeds the server's time limit. */
@@ -471,42 +463,9 @@ public final class Table {
         return calls.routing().thenApply(Routing.Snapshot::appId);
     }
 
-    private CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, MultiGetRequest request) {
-        Supplier<String> what = () -> "multi_get from " + calls.described(hashKey);
-        return calls.read(DataRpcs.MULTI_GET, request, PartitionTarget.ofHashKey(hashKey), what)
-                .thenApply(done -> {
-                    boolean complete = done.getError() != StorageStatus.INCOMPLETE;
-                    if (complete) {
-                        Calls.expectOk(what, done.getError(), done.getServer());
-                    }
-                    List<Cell> cells = done.getKvs().stream()
-                            .map(kv ->
-                                    new Cell(kv.getKey().bytes(), kv.getValue().bytes()))
-                            .toList();
-                    return new MultiGetResult(cells, complete);
-                });
-    }
-
-    private CompletableFuture<List<Cell>> multiGetAll(byte[] hashKey, MultiGetQuery query, Deque<List<Cell>> before) {
-        return multiGet(hashKey, query).thenCompose(result -> {
-            if (query.isFromTheEnd()) {
-                before.addFirst(result.cells());
-            } else {
-                before.addLast(result.cells());
-            }
-            if (result.complete()) {
-                List<Cell> all = new ArrayList<>();
-                before.forEach(all::addAll);
-                return CompletableFuture.completedFuture(all);
-            }
-            if (result.cells().isEmpty()) {
-                throw new ClientException(
-                        ErrorCode.ERR_INCOMPLETE_DATA,
-                        "multi_get from " + calls.described(hashKey)
-                                + ": no row matched the filter within the limit of rows examined per request; use a scan");
-            }
-            return multiGetAll(hashKey, query.behind(result), before);
-        });
+    private SortKeyRange rowsOf(byte[] hashKey) {
+        return new SortKeyRange(
+                calls, PartitionTarget.ofHashKey(hashKey), () -> "multi_get from " + calls.described(hashKey));
     }
 
     /** Validates the arguments now, and creates the cursor once the app is known. */

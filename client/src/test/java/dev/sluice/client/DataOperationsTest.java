@@ -232,10 +232,13 @@ class DataOperationsTest {
     }
 
     @Test
-    void multiGetFailsIfNoExaminedRowMatchesFilter() {
+    void multiGetScansIfNoExaminedRowMatches() {
         answer(DataRpcs.MULTI_GET, request -> new MultiGetResponse().setError(StorageStatus.INCOMPLETE));
+        List.of("", "a", "b").forEach(sortKey -> cluster.store(HASH_KEY, bytes(sortKey), bytes("v")));
 
-        assertFails(orders.multiGetAll(HASH_KEY, MultiGetQuery.all()), ErrorCode.ERR_INCOMPLETE_DATA, "use a scan");
+        assertThat(done(orders.multiGetAll(HASH_KEY, MultiGetQuery.all().fromTheEnd())))
+                .extracting(cell -> text(cell.sortKey()))
+                .containsExactly("", "a", "b");
     }
 
     @Test

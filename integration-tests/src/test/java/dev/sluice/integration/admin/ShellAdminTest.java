@@ -1,22 +1,34 @@
 package dev.sluice.integration.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.client.Cell;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.MultiGetQuery;
+import dev.sluice.client.MultiGetResult;
+import dev.sluice.client.ScanOptions;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.integration.SharedCluster;
 import dev.sluice.shell.ShellCommand;
+import dev.sluice.wire.data.FilterType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -88,6 +100,68 @@ class ShellAdminTest {
         assertThat(dropped.get("drop_expire").asText()).matches("\\d{4}-\\d\\d-\\d\\d_\\d\\d:\\d\\d:\\d\\d");
         assertThat(shell("recall " + id + " orders").out()).isEqualTo("recall app " + id + " as \"orders\" succeed\n");
         assertThat(shell("drop nobody").code()).isEqualTo(1);
+    }
+
+    /** Each run of expired rows is longer than what one multi_get examines. */
+    @Test
+    void liveRowsAreFoundBetweenExpiredOnes() {
+        byte[] hashKey = "sparse".getBytes(UTF_8);
+        try (SluiceClient client = SluiceClient.connect(List.of(meta), ClientOptions.DEFAULTS.withTimeoutMs(30_000))) {
+            client.admin().createApp("expiring", 1, 1, Map.of(), false);
+            Table table = client.table("expiring");
+            List<String> live = new ArrayList<>();
+            for (String prefix : List.of("a", "b", "c", "d", "e")) {
+                boolean isLive = prefix.equals("b") || prefix.equals("d");
+                List<String> sortKeys = IntStream.range(0, isLive ? 10 : 3_500)
+                        .mapToObj(i -> prefix + i)
+                        .toList();
+                live.addAll(isLive ? sortKeys : List.of());
+                List<Cell> cells = sortKeys.stream()
+                        .map(key -> new Cell(key.getBytes(UTF_8), hashKey))
+                        .toList();
+                table.multiPut(hashKey, cells, isLive ? 0 : 1).join();
+            }
+            await().atMost(60, TimeUnit.SECONDS)
+                    .until(() -> table.sortKeyCount(hashKey).join() == live.size());
+
+            MultiGetQuery all = MultiGetQuery.all();
+            for (MultiGetQuery query : List.of(
+                    all, all.fromTheEnd(), all.maxRows(3), all.maxBytes(20).fromTheEnd())) {
+                assertThat(sortKeys(table.multiGetAll(hashKey, query).join())).isEqualTo(live);
+            }
+            MultiGetResult first = table.multiGet(hashKey, all.maxRows(2)).join();
+            assertThat(sortKeys(first.cells())).containsExactly("b0", "b1");
+            assertThat(first.complete()).isFalse();
+            MultiGetResult last =
+                    table.multiGet(hashKey, all.maxRows(2).fromTheEnd()).join();
+            assertThat(sortKeys(last.cells())).containsExactly("d8", "d9");
+            assertThat(last.complete()).isFalse();
+            MultiGetQuery filtered = all.filter(FilterType.FT_MATCH_POSTFIX, "7".getBytes(UTF_8))
+                    .to("d7".getBytes(UTF_8), false)
+                    .keysOnly();
+            assertThat(table.multiGetAll(hashKey, filtered).join())
+                    .singleElement()
+                    .satisfies(cell -> {
+                        assertThat(cell.sortKey()).asString(UTF_8).isEqualTo("b7");
+                        assertThat(cell.value()).isEmpty();
+                    });
+            assertThat(table.multiGet(hashKey, all.from("e".getBytes(UTF_8), true))
+                            .join())
+                    .isEqualTo(new MultiGetResult(List.of(), true));
+            assertThat(table.count(hashKey, ScanOptions.all()).join()).isEqualTo(live.size());
+
+            assertThat(shell("use expiring; multi_get sparse").out())
+                    .contains("20 key-value pairs got, fetch completed");
+            Result limited = shell("use expiring; multi_get sparse -n 15");
+            assertThat(limited.code()).isZero();
+            assertThat(limited.out()).contains("\"d4\"", "15 key-value pairs got");
+            assertThat(shell("use expiring; full_scan").out()).contains("20 key-value pairs got");
+            client.admin().dropApp("expiring", 1);
+        }
+    }
+
+    private static List<String> sortKeys(List<Cell> cells) {
+        return cells.stream().map(cell -> new String(cell.sortKey(), UTF_8)).toList();
     }
 
     @Test

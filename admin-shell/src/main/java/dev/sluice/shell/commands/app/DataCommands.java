@@ -5,6 +5,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.EscapedBytes;
 import dev.sluice.client.MultiGetQuery;
 import dev.sluice.client.MultiGetResult;
+import dev.sluice.client.Table;
 import dev.sluice.client.Ttl;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
@@ -133,6 +134,11 @@ public final class DataCommands {
             description = "Reads the given sort keys of a hash key, or all its rows.",
             footer = ESCAPES)
     private static final class MultiGet extends SessionCommand {
+        /** The servers' default limits of one request. */
+        private static final int ROWS_MAX = 3_000;
+
+        private static final int BYTES_MAX = 30 << 20;
+
         @Parameters(index = "0", paramLabel = "<hash_key>", description = "Hash key, which selects the partition.")
         private String hashKey;
 
@@ -152,15 +158,12 @@ public final class DataCommands {
         @Override
         public Integer call() {
             byte[] hash = EscapedBytes.parse(hashKey);
-            MultiGetResult result = ClientException.await(
-                    sortKeys.isEmpty()
-                            ? session.table().multiGet(hash, MultiGetQuery.all().maxRows(maxRows))
-                            : session.table()
-                                    .multiGet(
-                                            hash,
-                                            sortKeys.stream()
-                                                    .map(EscapedBytes::parse)
-                                                    .toList()));
+            MultiGetResult result = sortKeys.isEmpty()
+                    ? readRange(hash)
+                    : ClientException.await(session.table()
+                            .multiGet(
+                                    hash,
+                                    sortKeys.stream().map(EscapedBytes::parse).toList()));
             boolean isLimitReached = maxRows > 0 && result.cells().size() >= maxRows;
             int code = result.complete() || isLimitReached ? ExitCodes.DONE : ExitCodes.FAILED;
             if (session.json(json)) {
@@ -181,6 +184,28 @@ public final class DataCommands {
                     .println(result.cells().size() + " key-value pairs got, fetch "
                             + (result.complete() ? "completed" : "not completed"));
             return code;
+        }
+
+        /** A server counts expired rows towards its limit, so a short page is continued. */
+        private MultiGetResult readRange(byte[] hash) {
+            Table table = session.table();
+            int appId = ClientException.await(table.appId());
+            MultiGetQuery query = MultiGetQuery.all().maxRows(maxRows);
+            MultiGetResult page = ClientException.await(table.multiGet(hash, query));
+            List<Cell> cells = new ArrayList<>(page.cells());
+            int wanted = maxRows > 0 ? maxRows : ROWS_MAX;
+            while (!page.complete()
+                    && cells.size() < wanted
+                    && cells.stream()
+                                    .mapToLong(cell -> cell.sortKey().length + cell.value().length)
+                                    .sum()
+                            < BYTES_MAX) {
+                query = query.behind(page).maxRows(wanted - cells.size());
+                page = ClientException.await(table.multiGet(hash, query));
+                cells.addAll(page.cells());
+                requireSameApp(table, appId);
+            }
+            return new MultiGetResult(cells, page.complete());
         }
     }
 
@@ -261,6 +286,15 @@ public final class DataCommands {
             long count = ClientException.await(session.table().sortKeyCount(EscapedBytes.parse(hashKey)));
             session.printMessage(json, Long.toString(count), Map.of("count", count));
             return ExitCodes.DONE;
+        }
+    }
+
+    /** Fails a command of several reads if they may have gone to different apps. */
+    static void requireSameApp(Table table, int firstAppId) {
+        int appId = ClientException.await(table.appId());
+        if (appId != firstAppId) {
+            throw new ShellFailure("the name '" + table.name() + "' moved from app " + firstAppId + " to app " + appId
+                    + " while it was read: run the command again");
         }
     }
 

@@ -88,11 +88,7 @@ public final class ScanCommands {
                 totalRows += rows;
                 totalBytes += bytes;
             }
-            int lastAppId = ClientException.await(table.appId());
-            if (lastAppId != appId) {
-                throw new ShellFailure("the name '" + table.name() + "' moved from app " + appId + " to app "
-                        + lastAppId + " during the count: run count_data again");
-            }
+            DataCommands.requireSameApp(table, appId);
             session.print(
                     json,
                     counts,
