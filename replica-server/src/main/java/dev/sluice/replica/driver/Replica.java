@@ -136,6 +136,16 @@ public final class Replica {
         return storage.slot().watched();
     }
 
+    /**
+     * True if a secondary's rows lag only by recent mutations. A replica becomes a member once its log is complete, which may be long before
+     * it has applied the log. Thread-safe.
+     */
+    public boolean isCurrentSecondary() {
+        return !roleDriver.isClosed()
+                && !storage.applier().isBehind()
+                && storage.slot().engine().appliedDecree() >= roleDriver.inheritedDecree();
+    }
+
     /** The storage engine. Read through {@link #rows}, which also reports corruption. */
     public Engine engine() {
         return storage.slot().engine();

@@ -34,6 +34,7 @@ final class RoleDriver implements RoleHost {
     private @Nullable AppDescription app;
     private volatile ReplicaView view;
     private volatile boolean closed;
+    private volatile long inheritedDecree;
 
     /** @param onMember runs when the replica has become primary or secondary */
     RoleDriver(
@@ -73,6 +74,11 @@ final class RoleDriver implements RoleHost {
     /** Thread-safe. */
     ReplicaView view() {
         return view;
+    }
+
+    /** The end of the log when the replica last became a secondary. Thread-safe. */
+    long inheritedDecree() {
+        return inheritedDecree;
     }
 
     /** The app description from the latest directive; null before the first. */
@@ -138,6 +144,11 @@ final class RoleDriver implements RoleHost {
                     step.why(),
                     recentMutations.committed(),
                     recentMutations.prepared());
+        }
+        if (role.name() == RoleName.SECONDARY) {
+            // A new primary may replace the end of the log with fewer mutations.
+            long limit = before.name() == RoleName.SECONDARY ? inheritedDecree : Long.MAX_VALUE;
+            inheritedDecree = Math.min(limit, recentMutations.prepared());
         }
         boolean stillServes = view.serving() && role == before && role.status().serving();
         ReplicaView next = newView(stillServes);

@@ -371,7 +371,8 @@ final class ReadHandlers {
     /** The rows of an epoch are immutable, so any replica that has them may serve them without a lease. */
     private boolean serves(Read<?, ?> read, ReplicaView view) {
         return read.header().epoch() != 0
-                || admission.serves(view, read.header().backupRequest());
+                || admission.serves(
+                        view, read.header().backupRequest() && read.replica().isCurrentSecondary());
     }
 
     /** Returns the rows to read from, or null if this replica does not have the epoch. */

@@ -61,25 +61,33 @@ final class ClientReads {
 
     /** Sends a request. A reply that needs no pool is in {@code replies} on return. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(Rpc<Q, R> rpc, Q request) {
+        ask(rpc, request, RequestHeader.toPartition(P, 1_000, 0));
+    }
+
+    /** Like {@link #ask}. A refusal is added to {@code replies} as its error code. */
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> void askAsBackup(Rpc<Q, R> rpc, Q request) {
+        ask(rpc, request, new RequestHeader(P, 1_000, 0, true));
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(Rpc<Q, R> rpc, Q request, RequestHeader header) {
         // The handler registered under an RPC's task code has that RPC's types.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));
         Objects.requireNonNull(entry.handler())
-                .handle(
-                        new Caller(OneNode.OTHER, null, 0),
-                        RequestHeader.toPartition(P, 1_000, 0),
-                        request,
-                        new Responder<>() {
-                            @Override
-                            public void reply(R reply) {
-                                replies.add(reply);
-                            }
+                .handle(new Caller(OneNode.OTHER, null, 0), header, request, new Responder<>() {
+                    @Override
+                    public void reply(R reply) {
+                        replies.add(reply);
+                    }
 
-                            @Override
-                            public void fail(ErrorCode error) {
-                                throw new AssertionError("a read failed: " + error);
-                            }
-                        });
+                    @Override
+                    public void fail(ErrorCode error) {
+                        assertThat(header.backupRequest())
+                                .as("a read failed: %s", error)
+                                .isTrue();
+                        replies.add(error);
+                    }
+                });
     }
 }
