@@ -385,6 +385,15 @@ struct ClusterInfoResponse {
     3: list<string> values = [];
     // Sluice extensions.
     1001: optional string clusterId;
+    1002: optional list<base.WireAddress> replicaServers;  // a few live ones, which can name the leader later
+}
+
+// Sluice's own. Asks a replica server for the meta leader that it is registered with.
+struct QueryMetaLeaderRequest {}
+
+struct QueryMetaLeaderResponse {
+    1: base.WireErrorCode err = {};
+    2: base.WireAddress leader = {};   // unset while the server is not registered
 }
 
 struct MetaControlRequest {

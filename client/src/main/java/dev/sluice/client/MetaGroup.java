@@ -15,6 +15,7 @@ import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.admin.ClusterInfoResponse;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import dev.sluice.wire.admin.QueryMetaLeaderRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An unreachable server is skipped for the next in the list. A follower names the leader only in its reply to a configuration query, so
  * one is sent after any other request is redirected. An unknown leader is added to the list, so any one server suffices to discover the
- * group. While a server does not respond, the others are asked for the leader.
+ * group. While a server does not respond, the others are asked for the leader, and so are a few replica servers.
  *
  * <p>A request is preceded by a query for the cluster info, unless the server has just answered one. The reply lists the members, and shows
  * that the address has not passed to another cluster. An idle client repeats the query periodically.
@@ -52,6 +53,7 @@ final class MetaGroup {
     private static final long PATIENCE_MS = 1_000;
 
     private static final long NEVER = Long.MAX_VALUE;
+    private static final int NO_EXCHANGE = -1;
 
     /** The attempt timeout multiplier of {@code callUntilServed}. It is bounded because it delays detecting a dead leader. */
     private static final int SERVED_TIMES = 3;
@@ -275,6 +277,7 @@ final class MetaGroup {
 
         /** Asks the other servers for the leader. A dead host does not even refuse connections, so this is faster than a timeout. */
         private void probeOtherServers(HostPort silent, int exchange) {
+            askReplicaServers(exchange);
             List<HostPort> others = servers().stream()
                     .filter(server -> !server.equals(silent) && !foreign.contains(server))
                     .toList();
@@ -289,6 +292,23 @@ final class MetaGroup {
                             attempt();
                         }
                     });
+        }
+
+        /** Finds a leader that none of the known meta servers can name, because all of them were replaced since the last contact. */
+        private void askReplicaServers(int exchange) {
+            for (HostPort server : servers.replicaServersToAsk(loop.nowMs())) {
+                RequestHeader header = RequestHeader.toServer(options.attemptTimeoutMs());
+                FutureCallbacks.run(
+                        rpc.call(server, AdminRpcs.QUERY_META_LEADER, header, new QueryMetaLeaderRequest()),
+                        (reply, failure) -> {
+                            HostPort named = reply == null
+                                    ? null
+                                    : Wire.find(reply.getLeader()).orElse(null);
+                            if (named != null && !foreign.contains(named) && servers.add(named) && end(exchange)) {
+                                attempt();
+                            }
+                        });
+            }
         }
 
         private void onReply(HostPort target, R reply) {
@@ -368,6 +388,9 @@ final class MetaGroup {
                 giveUp(failure);
             } else {
                 failures.put(target, failure);
+                if (wait) {
+                    askReplicaServers(NO_EXCHANGE);
+                }
                 pauses.pause(delayMs, this);
             }
         }

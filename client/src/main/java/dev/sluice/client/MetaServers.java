@@ -2,6 +2,8 @@ package dev.sluice.client;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.MetaLeaderDiscovery;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.ClusterInfoResponse;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +14,9 @@ import java.util.stream.Stream;
  * named since. The client stays with the first cluster that tells its id. Thread-safe.
  */
 final class MetaServers {
+    private static final long ASK_GAP_MS = 500;
+    private static final int LEARNED_MAX = 16;
+
     private final List<HostPort> seeds;
     private List<HostPort> known;
     private HostPort leader;
@@ -19,6 +24,8 @@ final class MetaServers {
     private int position;
 
     private String clusterId = "";
+    private List<HostPort> replicaServers = List.of();
+    private long askReplicaServersAtMs = Long.MIN_VALUE;
 
     MetaServers(List<HostPort> seeds) {
         this.seeds = List.copyOf(seeds);
@@ -32,9 +39,29 @@ final class MetaServers {
                 : Stream.concat(known.stream(), Stream.of(leader)).toList();
     }
 
+    /** Returns the replica servers to ask for the leader; none if they were asked a moment ago. */
+    synchronized List<HostPort> replicaServersToAsk(long nowMs) {
+        if (nowMs < askReplicaServersAtMs) {
+            return List.of();
+        }
+        askReplicaServersAtMs = nowMs + Pauses.jittered(ASK_GAP_MS);
+        return replicaServers;
+    }
+
     /** The server to ask next. */
     synchronized HostPort leader() {
         return leader;
+    }
+
+    /** Makes a server that a replica server named the next to ask. Returns false if it was known already. */
+    synchronized boolean add(HostPort named) {
+        if (known.contains(named)) {
+            return false;
+        }
+        known = Stream.concat(known.stream().limit(seeds.size() + LEARNED_MAX), Stream.of(named))
+                .toList();
+        leader = named;
+        return true;
     }
 
     synchronized void follow(HostPort named) {
@@ -68,6 +95,10 @@ final class MetaServers {
         known = MetaLeaderDiscovery.learned(
                 info, Stream.concat(seeds.stream(), Stream.of(from)).distinct().toList());
         position = known.indexOf(from);
+        List<WireAddress> named = info.getReplicaServers();
+        if (named != null && !named.isEmpty()) {
+            replicaServers = Wire.hostPorts(named);
+        }
         return Optional.empty();
     }
 }

@@ -73,6 +73,8 @@ final class FakeCluster {
     @Nullable
     String clusterId;
 
+    List<HostPort> namedReplicaServers = List.of();
+
     /** The app that has the name "orders", unless it is dropped or renamed. */
     int appId = APP_ID;
 
@@ -182,6 +184,7 @@ final class FakeCluster {
                                 .setErr(Wire.error(
                                         address.equals(leader) ? ErrorCode.ERR_OK : ErrorCode.ERR_FORWARD_TO_OTHERS))
                                 .setClusterId(clusterId)
+                                .setReplicaServers(Wire.addresses(namedReplicaServers))
                                 .setKeys(List.of("primary_meta_server", "meta_servers"))
                                 .setValues(List.of(leader.toString(), group))));
     }

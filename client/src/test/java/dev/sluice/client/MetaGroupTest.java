@@ -15,10 +15,13 @@ import dev.sluice.wire.admin.DropAppRequest;
 import dev.sluice.wire.admin.DropAppResponse;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import dev.sluice.wire.admin.QueryMetaLeaderResponse;
 import dev.sluice.wire.admin.StartRecoveryResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MetaGroupTest {
     private final VirtualTime time = new VirtualTime();
@@ -115,6 +118,32 @@ class MetaGroupTest {
         query(group);
 
         assertThat(group.servers()).containsExactly(FakeCluster.METAS.get(1), FakeCluster.METAS.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplicaServerNamesTheLeaderIfAllKnownMetaServersAreGone(boolean isSilent) {
+        cluster.namedReplicaServers = FakeCluster.REPLICAS;
+        cluster.rpc
+                .server(FakeCluster.REPLICAS.get(1))
+                .on(
+                        AdminRpcs.QUERY_META_LEADER,
+                        Access.CLIENTS,
+                        (caller, header, request, responder) ->
+                                responder.reply(new QueryMetaLeaderResponse().setLeader(Wire.address(cluster.leader))));
+        MetaGroup group = group(FakeCluster.METAS.get(0));
+        query(group);
+        if (isSilent) {
+            cluster.rpc.silence(cluster.leader);
+        } else {
+            cluster.rpc.stop(cluster.leader);
+        }
+        cluster.leader = FakeCluster.METAS.get(1);
+
+        CompletableFuture<QueryConfigResponse> query = start(group);
+        time.advance(ClientOptions.DEFAULTS.silenceMs());
+
+        assertThat(query).isCompleted();
     }
 
     @Test

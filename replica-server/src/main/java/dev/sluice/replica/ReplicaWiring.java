@@ -206,6 +206,7 @@ public record ReplicaWiring(
         PartitionSizeHandler.register(handlers, replicas, world.clock(), world.reads());
         DiskInfoHandler.register(handlers, replicas, world.disks());
         ReplicaInfoHandlers.register(handlers, replicas, world.disks());
+        ReplicaInfoHandlers.registerMetaLeader(handlers, world.control(), stream::leader);
         world.loads().registerCommands(world.commands(), config);
         world.throttle().registerCommands(world.commands());
         ReplicaCommands.register(world.commands(), replicas, world.self(), world.clock());

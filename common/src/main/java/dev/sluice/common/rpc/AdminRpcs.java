@@ -58,6 +58,8 @@ import dev.sluice.wire.admin.QueryEpochsRequest;
 import dev.sluice.wire.admin.QueryEpochsResponse;
 import dev.sluice.wire.admin.QueryManualCompactRequest;
 import dev.sluice.wire.admin.QueryManualCompactResponse;
+import dev.sluice.wire.admin.QueryMetaLeaderRequest;
+import dev.sluice.wire.admin.QueryMetaLeaderResponse;
 import dev.sluice.wire.admin.QueryPlacementRequest;
 import dev.sluice.wire.admin.QueryPlacementResponse;
 import dev.sluice.wire.admin.QueryReplicaDecreeRequest;
@@ -275,6 +277,9 @@ public final class AdminRpcs {
             new Rpc<>("RPC_CM_QUERY_RESTORE_STATUS", QueryRestoreRequest::new, QueryRestoreResponse::new);
 
     // Replica server
+
+    public static final Rpc<QueryMetaLeaderRequest, QueryMetaLeaderResponse> QUERY_META_LEADER =
+            new Rpc<>("RPC_QUERY_META_LEADER", QueryMetaLeaderRequest::new, QueryMetaLeaderResponse::new);
 
     public static final Rpc<QueryDiskInfoRequest, QueryDiskInfoResponse> QUERY_DISK_INFO =
             new Rpc<>("RPC_QUERY_DISK_INFO", QueryDiskInfoRequest::new, QueryDiskInfoResponse::new);

@@ -53,6 +53,7 @@ import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryDiskInfoRequest;
 import dev.sluice.wire.admin.QueryEpochsRequest;
 import dev.sluice.wire.admin.QueryManualCompactRequest;
+import dev.sluice.wire.admin.QueryMetaLeaderRequest;
 import dev.sluice.wire.admin.QueryPlacementRequest;
 import dev.sluice.wire.admin.QueryReplicaDecreeRequest;
 import dev.sluice.wire.admin.QueryReplicaInfoRequest;
@@ -230,6 +231,7 @@ final class SampleRequests {
         meta(AdminRpcs.START_RECOVERY, new StartRecoveryRequest().setRecoveryNodes(List.of(node)));
         meta(AdminRpcs.DDD_DIAGNOSE, new DddDiagnoseRequest());
         replica(AdminRpcs.QUERY_DISK_INFO, new QueryDiskInfoRequest().setAppName(app));
+        replica(AdminRpcs.QUERY_META_LEADER, new QueryMetaLeaderRequest());
         replica(AdminRpcs.QUERY_REPLICA_INFO, new QueryReplicaInfoRequest());
         replica(AdminRpcs.QUERY_APP_INFO, new QueryAppInfoRequest());
         replica(AdminRpcs.QUERY_REPLICA_DECREE, new QueryReplicaDecreeRequest().setPid(gpid));

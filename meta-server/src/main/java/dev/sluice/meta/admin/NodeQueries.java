@@ -13,6 +13,7 @@ import dev.sluice.wire.admin.ListNodesResponse;
 import dev.sluice.wire.admin.NodeInfo;
 import dev.sluice.wire.admin.NodeStatus;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,11 +21,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Answers the node list and cluster info queries. */
 final class NodeQueries {
+    private static final int SERVERS_NAMED = 3;
+
+    private final AtomicInteger infoQueries = new AtomicInteger();
     private final LiveNodes nodes;
     private final MetaIdentity identity;
     private final PartitionAdmin care;
@@ -70,8 +76,16 @@ final class NodeQueries {
         info.put("format", identity.format().get());
         return refuseClusterInfo(ErrorCode.ERR_OK)
                 .setClusterId(state.clusterId())
+                .setReplicaServers(Wire.addresses(someOf(spread.alive())))
                 .setKeys(new ArrayList<>(info.keySet()))
                 .setValues(new ArrayList<>(info.values()));
+    }
+
+    /** Successive callers get different servers, so that not all clients depend on the same ones. */
+    private List<HostPort> someOf(Set<HostPort> alive) {
+        List<HostPort> servers = new ArrayList<>(new TreeSet<>(alive));
+        Collections.rotate(servers, infoQueries.getAndIncrement());
+        return servers.subList(0, Math.min(SERVERS_NAMED, servers.size()));
     }
 
     static ClusterInfoResponse refuseClusterInfo(ErrorCode error) {

@@ -2,10 +2,12 @@ package dev.sluice.replica.admin;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.DiskStatus;
@@ -18,6 +20,7 @@ import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.ManualCompactionStatus;
 import dev.sluice.wire.admin.PartitionStatus;
 import dev.sluice.wire.admin.QueryAppInfoResponse;
+import dev.sluice.wire.admin.QueryMetaLeaderResponse;
 import dev.sluice.wire.admin.QueryReplicaDecreeResponse;
 import dev.sluice.wire.admin.QueryReplicaInfoResponse;
 import dev.sluice.wire.admin.ReplicaInfo;
@@ -29,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the admin queries about this node's replicas. */
 public final class ReplicaInfoHandlers {
@@ -40,6 +45,15 @@ public final class ReplicaInfoHandlers {
     private ReplicaInfoHandlers(Replicas replicas, DataDirectories disks) {
         this.replicas = replicas;
         this.disks = disks;
+    }
+
+    /** Names the meta leader to clients that have lost track of the meta group; {@code leader} is called on {@code loop}. */
+    public static void registerMetaLeader(RpcHandlers handlers, EventLoop loop, Supplier<@Nullable HostPort> leader) {
+        handlers.on(
+                AdminRpcs.QUERY_META_LEADER,
+                Access.CLIENTS,
+                (caller, header, request, responder) -> loop.execute(() -> responder.reply(
+                        new QueryMetaLeaderResponse(Wire.error(ErrorCode.ERR_OK), Wire.addressOrNone(leader.get())))));
     }
 
     public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {

@@ -36,7 +36,14 @@ final class RpcRights {
 
     private static Map<String, Right> rights() {
         Map<String, Right> rights = new HashMap<>();
-        put(rights, Right.FIND, List.of(AdminRpcs.QUERY_CONFIG, AdminRpcs.CLUSTER_INFO, AdminRpcs.NEGOTIATION));
+        put(
+                rights,
+                Right.FIND,
+                List.of(
+                        AdminRpcs.QUERY_CONFIG,
+                        AdminRpcs.CLUSTER_INFO,
+                        AdminRpcs.QUERY_META_LEADER,
+                        AdminRpcs.NEGOTIATION));
         // Its handler shows each client only the apps that it may see.
         put(rights, Right.FIND, List.of(AdminRpcs.LIST_APPS));
         put(
