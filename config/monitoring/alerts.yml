@@ -143,6 +143,22 @@ groups:
           summary: "{{ $value }} meta servers fail to write meta images"
           description: "'meta_checkpoint_status' in the shell shows the cause, usually a full disk. Until it is fixed, the restart time keeps growing."
 
+      - alert: SluiceMetaBackupStale
+        expr: meta_backup_failing == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The periodic backup of the meta state is missing or stale"
+          description: "'sluice doctor' shows the cause, usually a block store that the meta leader cannot write to."
+
+      - alert: SluiceAppPartlyLoaded
+        expr: partly_loaded_apps > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} apps serve their last load in only some partitions"
+          description: "'ls' in the shell shows them as PARTLY_LOADED. Load them again."
+
       - alert: SluiceMetaRestartSlow
         expr: meta_restart_ms / 1000 > 60
         for: 10m

@@ -153,6 +153,7 @@ struct AppInfo {
     15: optional bool atomicIdempotent;
     // Sluice extensions.
     1001: optional bool restoreFailed;  // it refuses all clients until it is restored again
+    1010: optional bool partlyLoaded;   // its last load is visible in only some partitions, and will not continue
 }
 
 struct CreateAppOptions {
@@ -430,6 +431,9 @@ struct StartRecoveryRequest {
     2: bool skipBadNodes;
     3: bool skipLostPartitions;
     4: optional list<base.WireHostPort> hpRecoveryNodes;
+    // Sluice extensions.
+    1001: optional string backup;    // a meta backup, or a directory of them; empty: none; absent: meta_backup_root
+    1002: optional i64 requestId;    // a repetition gets the result of the first request, or ERR_BUSY until there is one
 }
 
 struct StartRecoveryResponse {

@@ -74,12 +74,22 @@ struct Mutation {
 
 // ---- Node stream (SLUICE_NODE_STREAM): up
 
+// A point in the history of the meta state, ordered by its fields. Since format 8.
+struct StatePosition {
+    1: i32 era;                      // rises each time the state is rebuilt, when terms and indexes start over
+    2: i64 term;
+    3: i64 index;
+}
+
 struct AppDescription {
     1: i32 appId;
     2: string appName;
     3: i32 partitionCount;
     4: i32 maxReplicaCount;
     5: map<string, string> envs;
+    6: optional i64 droppedSecond;       // since format 8, for a dropped app: Unix time
+    7: optional i64 expireSecond;        // with droppedSecond
+    8: optional StatePosition position;  // at which this was true; the node copies it from Directives
 }
 
 struct ReplicaOnDisk {
@@ -91,6 +101,9 @@ struct ReplicaOnDisk {
     6: optional AppDescription app;      // as the leader last described it: a lost meta group is rebuilt from these
     7: optional i64 lastPreparedBallot;  // the ballot of the last mutation in the log; absent: not known
     8: optional bool failed;             // it cannot serve: damaged, or unable to apply what was committed
+    20: optional i64 publishedLoadId;    // of the last publish in its engine or its log; 0: none
+    21: optional i64 stagedLoadId;       // 0: none
+    22: optional i64 epoch;              // the last epoch that its engine has marked
 }
 
 struct NodeHello {
@@ -358,6 +371,7 @@ struct Directives {
     1: i64 term;
     2: list<PartitionDirective> partitions;
     3: bool complete;                // the last frame of a full listing: a replica not named in it is to be inactive
+    10: optional StatePosition position;  // of the state that they derive from
 }
 
 // The leader's order about an app's epochs, repeated until every partition has marked the wanted epoch.

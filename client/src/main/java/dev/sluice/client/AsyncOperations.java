@@ -17,6 +17,7 @@ import dev.sluice.wire.admin.StartRecoveryRequest;
 import dev.sluice.wire.admin.StartRecoveryResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -127,27 +128,55 @@ public final class AsyncOperations {
     }
 
     /**
-     * Rebuilds the state of a lost meta group from the given replica servers. Completes with a description of what was skipped.
+     * Rebuilds the state of a lost meta group from the given replica servers, and from the newest backup in {@code meta_backup_root} if
+     * that option is set. Waits as long as the leader works on it, and completes with a description of what was not restored.
      *
      * <p>Fails with {@code ERR_SERVICE_ALREADY_RUNNING} if the group is not lost or was not started in recovery mode; with {@code
      * ERR_INVALID_PARAMETERS} if no node is given or the nodes do not hold data of exactly one cluster; with {@code ERR_TRY_AGAIN},
-     * changing nothing, if a node or partition is missing and may not be skipped. The hint has the details.
+     * changing nothing, if a node or partition is missing and may not be skipped; with {@code ERR_FILE_OPERATION_FAILED} if no
+     * intact backup of the cluster can be read. The hint has the details.
      *
      * @param skipBadNodes whether to skip unavailable nodes instead of failing
      * @param skipLostPartitions whether to recreate partitions without any surviving data as empty instead of failing
      */
     public CompletableFuture<String> recover(
             Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions) {
+        return recover(
+                nodes,
+                new StartRecoveryRequest().setSkipBadNodes(skipBadNodes).setSkipLostPartitions(skipLostPartitions));
+    }
+
+    /**
+     * Like {@link #recover(Collection, boolean, boolean)}, with another meta backup than the newest in {@code meta_backup_root}.
+     *
+     * @param backup a directory of backups or one backup, as a URI or absolute path in a block store; empty to use none
+     */
+    public CompletableFuture<String> recover(
+            Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions, String backup) {
+        return recover(
+                nodes,
+                new StartRecoveryRequest()
+                        .setSkipBadNodes(skipBadNodes)
+                        .setSkipLostPartitions(skipLostPartitions)
+                        .setBackup(backup));
+    }
+
+    private CompletableFuture<String> recover(Collection<HostPort> nodes, StartRecoveryRequest request) {
+        request.setRequestId(UUID.randomUUID().getLeastSignificantBits());
         return AdminCalls.resolve(nodes)
-                .thenCompose(resolved -> calls.callUntilServed(
-                        "recovery",
-                        AdminRpcs.START_RECOVERY,
-                        new StartRecoveryRequest()
-                                .setRecoveryNodes(Wire.addresses(resolved))
-                                .setSkipBadNodes(skipBadNodes)
-                                .setSkipLostPartitions(skipLostPartitions),
-                        StartRecoveryResponse::getErr,
-                        StartRecoveryResponse::getHintMessage))
-                .thenApply(StartRecoveryResponse::getHintMessage);
+                .thenCompose(resolved -> awaitRecovery(request.setRecoveryNodes(Wire.addresses(resolved))));
+    }
+
+    /** The leader holds each request for a while, and answers {@code ERR_BUSY} as long as the recovery runs. */
+    private CompletableFuture<String> awaitRecovery(StartRecoveryRequest request) {
+        return calls.metas()
+                .callUntilServed("recovery", AdminRpcs.START_RECOVERY, request, StartRecoveryResponse::getErr)
+                .thenCompose(reply -> {
+                    if (Wire.error(reply.getErr()) == ErrorCode.ERR_BUSY) {
+                        return awaitRecovery(request);
+                    }
+                    AdminCalls.expectOk("recovery", reply.getErr(), reply.getHintMessage());
+                    return CompletableFuture.completedFuture(reply.getHintMessage());
+                });
     }
 }

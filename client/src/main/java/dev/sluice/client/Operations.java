@@ -60,4 +60,9 @@ public final class Operations {
     public String recover(Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions) {
         return ClientException.await(async.recover(nodes, skipBadNodes, skipLostPartitions));
     }
+
+    /** See {@link AsyncOperations#recover(Collection, boolean, boolean, String)}. */
+    public String recover(Collection<HostPort> nodes, boolean skipBadNodes, boolean skipLostPartitions, String backup) {
+        return ClientException.await(async.recover(nodes, skipBadNodes, skipLostPartitions, backup));
+    }
 }

@@ -10,8 +10,10 @@ import dev.sluice.meta.node.AwaitedNodes;
 import dev.sluice.meta.node.GuardianDriver;
 import dev.sluice.meta.node.MassFailureFreeze;
 import dev.sluice.meta.node.NodeRegistry;
+import dev.sluice.meta.node.PartlyLoadedApps;
 import dev.sluice.meta.node.PrimaryReadiness;
 import dev.sluice.meta.node.WriteHolds;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -28,7 +30,8 @@ record LeaderPartitionAdmin(
         PrimaryReadiness primaries,
         GuardianDriver guardianDriver,
         MassFailureFreeze freeze,
-        AwaitedNodes awaited)
+        AwaitedNodes awaited,
+        PartlyLoadedApps partlyLoaded)
         implements PartitionAdmin {
     @Override
     public ClusterView view(MetaState state) {
@@ -68,6 +71,11 @@ record LeaderPartitionAdmin(
     @Override
     public <R> CompletableFuture<R> whileWritesHeld(int appId, Function<WriteHolds.Hold, CompletableFuture<R>> action) {
         return registry.directives().writeHolds().during(appId, action);
+    }
+
+    @Override
+    public boolean isPartlyLoaded(MetaState state, App app) {
+        return partlyLoaded.contains(state, app);
     }
 
     @Override

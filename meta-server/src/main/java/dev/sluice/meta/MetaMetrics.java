@@ -85,6 +85,12 @@ final class MetaMetrics {
                         .filter(app -> Restores.hasFailed(meters.state(), app))
                         .count());
         metrics.gauge(
+                "partly_loaded_apps",
+                "Apps whose last load is visible in only some partitions, and will not continue.",
+                () -> meters.state().apps().stream()
+                        .filter(app -> care.isPartlyLoaded(meters.state(), app))
+                        .count());
+        metrics.gauge(
                 "dropped_apps",
                 "Dropped apps that can still be recalled.",
                 () -> meters.state().apps().stream()

@@ -116,6 +116,18 @@ public final class MetaOptions {
             .doc("If true, an empty meta group waits for the shell command 'recover' "
                     + "instead of creating a new cluster.");
 
+    public static final Option<String> BACKUP_ROOT = Options.string(META, "meta_backup_root")
+            .defaultValue("")
+            .doc("Directory or URI in a block store for periodic backups of the meta state, of which the newest 24 "
+                    + "are kept. 'recover' reads them. If empty, none are written.")
+            .mutable();
+
+    public static final Option<Integer> BACKUP_INTERVAL_SECONDS = Options.integer(META, "meta_backup_interval_seconds")
+            .defaultValue(3_600)
+            .range(1, 30 * 86_400)
+            .doc("Interval between the backups to meta_backup_root.")
+            .mutable();
+
     public static final Option<Boolean> RAISE_FORMAT = Options.bool(META, "raise_format")
             .defaultValue(true)
             .doc("Raise the format version automatically once every server supports a newer one. "

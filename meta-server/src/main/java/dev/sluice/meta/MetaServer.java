@@ -198,6 +198,14 @@ public final class MetaServer implements AutoCloseable {
                 "damaged_checkpoints",
                 "App checkpoints that this leader found corrupt and that still exist.",
                 wired.retention()::damagedCount);
+        metrics.gauge(
+                "meta_backup_age_seconds",
+                "Seconds since this leader's last backup to meta_backup_root, or since it became the leader; 0 without that option.",
+                wired.backups()::ageSeconds);
+        metrics.gauge(
+                "meta_backup_failing",
+                "1 while the periodic meta backup is missing or stale, because it fails or hangs.",
+                () -> wired.backups().findProblem().isPresent() ? 1 : 0);
         metrics.counter(
                 "failed_loads",
                 "Loads that failed while this server was the meta leader, even before any replica started them.",

@@ -21,6 +21,8 @@ import dev.sluice.meta.admin.LiveNodes;
 import dev.sluice.meta.admin.MetaIdentity;
 import dev.sluice.meta.admin.PartitionAdmin;
 import dev.sluice.meta.admin.PlacementHandlers;
+import dev.sluice.meta.backup.BackupDriver;
+import dev.sluice.meta.backup.BackupFiles;
 import dev.sluice.meta.checkpoint.CheckpointAges;
 import dev.sluice.meta.checkpoint.CheckpointDriver;
 import dev.sluice.meta.checkpoint.CheckpointHandlers;
@@ -65,9 +67,11 @@ import dev.sluice.meta.node.GuardianDriver;
 import dev.sluice.meta.node.MassFailureFreeze;
 import dev.sluice.meta.node.NodeOptions;
 import dev.sluice.meta.node.NodeRegistry;
+import dev.sluice.meta.node.PartlyLoadedApps;
 import dev.sluice.meta.node.PrimaryReadiness;
 import dev.sluice.meta.node.ReplicaErrors;
 import dev.sluice.meta.node.ReportListener;
+import dev.sluice.meta.recovery.ClusterRecovery;
 import dev.sluice.meta.recovery.NodeDiskCollector;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
@@ -108,6 +112,7 @@ import org.slf4j.LoggerFactory;
  * @param ages the age of each app's newest checkpoint
  * @param registry tracks the replica servers
  * @param partitionAdmin the status of partitions
+ * @param backups backs the meta state up
  * @param restart estimates what a restart of this server would have to read
  */
 public record MetaWiring(
@@ -117,6 +122,7 @@ public record MetaWiring(
         CheckpointAges ages,
         NodeRegistry registry,
         PartitionAdmin partitionAdmin,
+        BackupDriver backups,
         RestartEstimate restart)
         implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetaWiring.class);
@@ -205,10 +211,17 @@ public record MetaWiring(
         registry.addListener(keptEpochs);
         registry.addListener(guardianDriver);
         owner.addListener(faults);
-        NodeDiskCollector survey = null;
+        BackupFiles backupFiles = new BackupFiles(world.stores(), world.storeThreads(), world.images());
+        Supplier<String> backupRoot = () -> config.get(MetaOptions.BACKUP_ROOT);
+        BackupDriver backups = new BackupDriver(
+                owner, loop, backupFiles, backupRoot, () -> 1000L * config.get(MetaOptions.BACKUP_INTERVAL_SECONDS));
+        owner.addListener(backups);
+        backups.register(world.commands());
+        ClusterRecovery recovery = null;
         if (config.get(MetaOptions.RECOVER)) {
-            survey = new NodeDiskCollector(loop, functionLevel(config));
+            NodeDiskCollector survey = new NodeDiskCollector(loop, functionLevel(config));
             registry.addListener(survey);
+            recovery = new ClusterRecovery(owner, loop, survey, backupFiles, backupRoot);
         } else {
             owner.addListener(new ClusterIdInitializer(owner, functionLevel(config)));
         }
@@ -245,8 +258,11 @@ public record MetaWiring(
         AwaitedNodes awaited = new AwaitedNodes(loop, registry, nodeOptions);
         registry.addListener(awaited);
         owner.addListener(awaited);
+        PartlyLoadedApps partlyLoaded = new PartlyLoadedApps(owner);
+        registry.addListener(partlyLoaded);
+        owner.addListener(partlyLoaded);
         LeaderPartitionAdmin partitionAdmin =
-                new LeaderPartitionAdmin(registry, primaries, guardianDriver, freeze, awaited);
+                new LeaderPartitionAdmin(registry, primaries, guardianDriver, freeze, awaited, partlyLoaded);
         faultPoints.registerCommand(world.commands(), "meta.fault-point");
         world.commands()
                 .register(
@@ -264,11 +280,11 @@ public record MetaWiring(
                         new MetaIdentity(
                                 world.self(), config.get(MetaOptions.CLUSTER_NAME), world.servers(), format::describe),
                         partitionAdmin,
-                        survey,
+                        recovery,
                         world.commands(),
                         world.commandExecutor())
                 .register(handlers);
-        LeaderGate gate = new LeaderGate(owner, world.self(), handlers, survey != null);
+        LeaderGate gate = new LeaderGate(owner, world.self(), handlers, recovery != null);
         LoadHandlers loadHandlers =
                 new LoadHandlers(owner, loop, world.stores(), loads, loadOptions, guardianDriver::keptUntilMs);
         loadHandlers.register(gate);
@@ -305,7 +321,7 @@ public record MetaWiring(
         // Admit servers that have not joined a cluster yet. The stream's own hello message is checked instead.
         handlers.onStream(
                 InternalRpcs.NODE_STREAM, RpcHandlers.Access.CLIENTS, (caller, stream) -> registry.accept(stream));
-        return new MetaWiring(loads, checkpoints, retention, ages, registry, partitionAdmin, restart);
+        return new MetaWiring(loads, checkpoints, retention, ages, registry, partitionAdmin, backups, restart);
     }
 
     private static RestartEstimate wireCheckpoints(

@@ -110,9 +110,7 @@ public record AppListView(List<TextTable> shown) {
             boolean dropped = app.getStatus() == AppStatus.AS_DROPPED;
             general.add(
                     app.getAppId(),
-                    app.isRestoreFailed()
-                            ? "RESTORE_FAILED"
-                            : app.getStatus().name().substring("AS_".length()),
+                    status(app),
                     app.getAppName(),
                     app.getAppType(),
                     app.getPartitionCount(),
@@ -125,5 +123,12 @@ public record AppListView(List<TextTable> shown) {
                     app.isAtomicIdempotent());
         }
         return general;
+    }
+
+    private static String status(AppInfo app) {
+        if (app.isRestoreFailed()) {
+            return "RESTORE_FAILED";
+        }
+        return app.isPartlyLoaded() ? "PARTLY_LOADED" : app.getStatus().name().substring("AS_".length());
     }
 }

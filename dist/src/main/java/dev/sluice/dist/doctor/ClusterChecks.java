@@ -81,6 +81,11 @@ final class ClusterChecks {
                 findings.add(requestFailed("racks", e, "run this again"));
             }
         }
+        try {
+            MetaBackupCheck.of(admin).ifPresent(findings::add);
+        } catch (ClientException e) {
+            findings.add(requestFailed("meta backups", e, "run this again"));
+        }
         List<AppInfo> apps = admin.listApps(AppStatus.AS_AVAILABLE);
         findings.add(replicaServers(withDisks.size(), apps));
         for (AppInfo app : apps) {
@@ -88,6 +93,12 @@ final class ClusterChecks {
                     app.isRestoreFailed()
                             ? failedRestore(app.getAppName())
                             : app(app.getAppName(), AppHealth.of(admin.queryConfig(app.getAppName()))));
+            if (app.isPartlyLoaded()) {
+                findings.add(Finding.problem(
+                        "app " + app.getAppName(),
+                        "its last load is visible in only some partitions, and will not continue",
+                        "load the app again"));
+            }
             SecurityChecks.openApp(app.getAppName(), app.getEnvs()).ifPresent(findings::add);
             PartitionHash.findClientProblem(app.getPartitionCount())
                     .ifPresent(problem -> findings.add(Finding.warning(

@@ -77,7 +77,7 @@ record ServerState(
         return OptionalLong.empty();
     }
 
-    private static JsonNode json(HostPort server, String answer) {
+    static JsonNode json(HostPort server, String answer) {
         try {
             return JSON.readTree(answer);
         } catch (JsonProcessingException e) {

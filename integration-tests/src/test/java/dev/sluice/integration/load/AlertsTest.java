@@ -117,6 +117,9 @@ class AlertsTest {
                 healthy,
                 healthy.with("checkpoint_age_seconds", age -> age + 26 * HOUR),
                 "SluiceCheckpointOld");
+        promtool.expect(
+                "no meta backup", healthy, healthy.with("meta_backup_failing", none -> 1), "SluiceMetaBackupStale");
+        promtool.expect("half a load", healthy, healthy.with("partly_loaded_apps", none -> 1), "SluiceAppPartlyLoaded");
         Scrape unscrubbed = healthy.with("scrub_age_seconds", age -> age + 15 * DAY);
         promtool.expect("no scrub", healthy, unscrubbed, "SluiceScrubOverdue");
         promtool.expect("scrubs disabled", healthy, unscrubbed.with("scrub_interval_seconds", interval -> 0));

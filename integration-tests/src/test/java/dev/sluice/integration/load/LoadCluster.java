@@ -163,14 +163,26 @@ final class LoadCluster implements AutoCloseable {
 
     /** Replaces the meta server with one that has an empty disk and waits for the recover command. */
     void loseMeta() throws IOException {
+        stopMeta();
+        new LocalFileSystem().deleteTree(onebox.layout().directory().resolve("meta-1"));
+        restartRecoveredMeta();
+    }
+
+    /** Restarts the meta server of {@link #loseMeta}, with its data. */
+    void restartRecoveredMeta() throws IOException {
+        stopMeta();
         OneboxLayout layout = onebox.layout();
-        onebox.stopMetaServer(0);
-        new LocalFileSystem().deleteTree(layout.directory().resolve("meta-1"));
-        recovering = Onebox.start(new OneboxLayout(
-                layout.directory(),
-                layout.metaServers(),
-                List.of(),
-                Map.of("meta_server.recover_from_replica_server", "true")));
+        recovering = Onebox.start(new OneboxLayout(layout.directory(), layout.metaServers(), List.of(), Map.of())
+                .with(Map.of("meta_server.recover_from_replica_server", "true")));
+    }
+
+    private void stopMeta() {
+        if (recovering == null) {
+            onebox.stopMetaServer(0);
+        } else {
+            recovering.close();
+            recovering = null;
+        }
     }
 
     /** Returns the value of a metric from a server's metrics endpoint. */

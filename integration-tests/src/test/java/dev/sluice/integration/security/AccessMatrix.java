@@ -196,6 +196,7 @@ final class AccessMatrix {
                     .refused("ERR_INVALID_PARAMETERS"),
             of(OPERATORS, "ddd_diagnose -g $ID"),
             of(SUPER_USERS, "recover -s $REPLICA").refused("ERR_SERVICE_ALREADY_RUNNING"),
+            of(SUPER_USERS, "meta_backup").refused("meta_backup_root"),
             of(ADMINISTRATORS, "start_manual_compaction -a $APP --wait"),
             of(VIEWERS, "query_manual_compaction -a $APP --wait"),
             of(SUPER_USERS, "scrub -a $APP"),

@@ -9,10 +9,9 @@ import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.server.NoAuthentication;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
-import dev.sluice.meta.recovery.NodeDiskCollector;
+import dev.sluice.meta.recovery.ClusterRecovery;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the admin RPCs of the client protocol, except those for bulk loads, app checkpoints and epochs. */
@@ -22,13 +21,13 @@ public final class AdminHandlers {
     private final Config config;
     private final MetaIdentity identity;
     private final PartitionAdmin care;
-    private final @Nullable NodeDiskCollector survey;
+    private final @Nullable ClusterRecovery recovery;
     private final RemoteCommands commands;
     private final Executor commandExecutor;
 
     /**
      * Creates the handlers. {@code config} must have the options of {@link AdminOptions}.
-     * @param survey the nodes' disk contents if this server was started to recover a lost meta group; otherwise null
+     * @param recovery null unless this server was started to recover a lost meta group
      * @param commands the remote commands, which run on the executor on both leader and followers
      */
     public AdminHandlers(
@@ -37,7 +36,7 @@ public final class AdminHandlers {
             Config config,
             MetaIdentity identity,
             PartitionAdmin care,
-            @Nullable NodeDiskCollector survey,
+            @Nullable ClusterRecovery recovery,
             RemoteCommands commands,
             Executor commandExecutor) {
         this.leader = leader;
@@ -45,14 +44,14 @@ public final class AdminHandlers {
         this.config = config;
         this.identity = identity;
         this.care = care;
-        this.survey = survey;
+        this.recovery = recovery;
         this.commands = commands;
         this.commandExecutor = commandExecutor;
     }
 
     /** Registers the handlers. Must be called before the RPC server starts. */
     public void register(RpcHandlers handlers) {
-        LeaderGate gate = new LeaderGate(leader, identity.self(), handlers, survey != null);
+        LeaderGate gate = new LeaderGate(leader, identity.self(), handlers, recovery != null);
         registerApps(gate);
         registerCluster(gate);
         registerPartitionAdmin(gate);
@@ -82,7 +81,7 @@ public final class AdminHandlers {
                 .write(AdminRpcs.UPDATE_APP_ENV, EnvCommands::update, EnvCommands::refuse)
                 .readFor(
                         AdminRpcs.LIST_APPS,
-                        caller -> (state, request) -> AppList.answer(state, request, caller.permissions()),
+                        caller -> (state, request) -> AppList.answer(state, request, caller.permissions(), care),
                         AppList::refuse)
                 .read(AdminRpcs.GET_MAX_REPLICA_COUNT, ReplicaCounts::get, ReplicaCounts::refuseGet)
                 .read(AdminRpcs.GET_ATOMIC_IDEMPOTENT, AtomicIdempotence::get, AtomicIdempotence::refuseGet)
@@ -106,21 +105,14 @@ public final class AdminHandlers {
     private void registerPartitionAdmin(LeaderGate gate) {
         BalanceProposals proposals = new BalanceProposals(care);
         LostPartitionDiagnosis diagnosis = new LostPartitionDiagnosis(care);
-        ClusterRecoveryCommand recovery = new ClusterRecoveryCommand(survey);
         gate.delayedUntil(care::whenNodesRegistered)
                 .writeThenRun(
-                        AdminRpcs.PROPOSE_BALANCER,
-                        proposals::propose,
-                        proposals::startMove,
-                        BalanceProposals::refuse,
-                        false);
+                        AdminRpcs.PROPOSE_BALANCER, proposals::propose, proposals::startMove, BalanceProposals::refuse);
         gate.write(AdminRpcs.DDD_DIAGNOSE, diagnosis::diagnose, LostPartitionDiagnosis::refuse)
-                .writeThenRun(
+                .runAsyncUnderRecovery(
                         AdminRpcs.START_RECOVERY,
-                        recovery::start,
-                        Function.identity(),
-                        ClusterRecoveryCommand::refuse,
-                        true);
+                        new ClusterRecoveryCommand(recovery)::start,
+                        ClusterRecoveryCommand::refuse);
     }
 
     private void registerCompaction(LeaderGate gate) {

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class AppList {
     private AppList() {}
 
-    static ListAppsResponse answer(MetaState state, ListAppsRequest request, Permissions client) {
+    static ListAppsResponse answer(
+            MetaState state, ListAppsRequest request, Permissions client, PartitionAdmin partitions) {
         boolean isLookup = request.isSetAppNamePattern() && request.getMatchType() == PatternMatchType.PMT_MATCH_EXACT;
         boolean isObserver = client.has(Right.OBSERVE);
         // An open app answers to its name, but is not advertised.
@@ -50,7 +51,9 @@ final class AppList {
                 .filter(app -> status == AppStatus.AS_INVALID || status == AppInfos.status(app))
                 .filter(app -> wanted.test(app.name()))
                 .filter(isVisible)
-                .map(app -> AppInfos.toWire(state, app))
+                .map(app -> partitions.isPartlyLoaded(state, app)
+                        ? AppInfos.toWire(state, app).setPartlyLoaded(true)
+                        : AppInfos.toWire(state, app))
                 .toList();
         return refuse(ErrorCode.ERR_OK).setInfos(infos);
     }

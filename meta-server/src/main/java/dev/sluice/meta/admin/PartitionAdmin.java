@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.node.WriteHolds;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -41,6 +42,9 @@ public interface PartitionAdmin {
                 && isServing(partition)
                 && !dead.containsAll(partition.configuration().members());
     }
+
+    /** True if the app's last load is visible in only some partitions, and will not continue. Thread-safe. */
+    boolean isPartlyLoaded(MetaState state, App app);
 
     /** Completes when all partitions of the app are served, or after {@code waitMs}. */
     CompletableFuture<@Nullable Void> whenServed(int appId, long waitMs);

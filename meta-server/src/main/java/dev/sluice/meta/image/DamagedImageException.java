@@ -8,7 +8,15 @@ import org.jspecify.annotations.Nullable;
 public final class DamagedImageException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    private final String reason;
+
     DamagedImageException(Path path, String reason, @Nullable Throwable cause) {
         super(path + " is not an intact meta image: " + reason, cause);
+        this.reason = reason;
+    }
+
+    /** What is wrong, without the path. */
+    public String reason() {
+        return reason;
     }
 }

@@ -1,8 +1,11 @@
 package dev.sluice.meta.image;
 
 import dev.sluice.common.file.FileSystem;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,10 +25,12 @@ public final class ImageStore {
     private static final String TEMPORARY = ".tmp";
     private static final String DAMAGED = ".damaged";
     private static final int KEPT = 2;
+    private static final int CHUNK_BYTES = 1 << 17;
 
     private final FileSystem files;
     private final Path directory;
     private final Runnable rest;
+    private final AtomicLong exchanges = new AtomicLong();
     /** Newest first. */
     private List<Image> images = List.of();
 
@@ -151,6 +157,40 @@ public final class ImageStore {
         Path temporary = temporary(index);
         files.delete(temporary);
         return install(ImageFile.write(files, temporary, term, index, state, rest));
+    }
+
+    /** Writes an image that is not kept here to a stream, through a temporary file. */
+    public void export(long term, long index, MetaState state, OutputStream out) throws IOException {
+        Path temporary = exchanged();
+        try {
+            Image image = ImageFile.write(files, temporary, term, index, state, () -> {});
+            for (long offset = 0; offset < image.bytes(); offset += CHUNK_BYTES) {
+                ByteBuffer chunk = readChunk(image, offset, CHUNK_BYTES);
+                out.write(chunk.array(), chunk.arrayOffset(), chunk.limit());
+            }
+        } finally {
+            files.delete(temporary);
+        }
+    }
+
+    /** A verified image that is not kept here. */
+    public record Imported(HistoryPosition position, MetaState state) {}
+
+    /** Reads what {@link #export} wrote, through a temporary file. Throws {@link DamagedImageException} if it is corrupt. */
+    public Imported importFrom(InputStream in) throws IOException {
+        Path temporary = exchanged();
+        try (Incoming file = new Incoming(temporary, files.create(temporary))) {
+            for (byte[] chunk = in.readNBytes(CHUNK_BYTES); chunk.length > 0; chunk = in.readNBytes(CHUNK_BYTES)) {
+                file.append(ByteBuffer.wrap(chunk));
+            }
+            Image image = ImageFile.check(files, temporary);
+            MetaState state = ImageFile.read(files, temporary);
+            return new Imported(HistoryPosition.of(state, image.term(), image.index()), state);
+        }
+    }
+
+    private Path exchanged() {
+        return directory.resolve("backup-" + exchanges.incrementAndGet() + TEMPORARY);
     }
 
     /** Reads a chunk of an image for another member; empty past the end of the file. */

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -138,9 +139,27 @@ public final class LeaderGate {
     /** Like {@link #runAsync}, for an operation that needs its caller. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate runAsyncFor(
             Rpc<Q, R> rpc, BiFunction<Caller, Q, CompletableFuture<R>> begin, Function<ErrorCode, R> refuse) {
+        return runAsyncIf(ErrorCode::isOk, rpc, begin, refuse);
+    }
+
+    /** Like {@link #runAsync}, but also while the server waits to recover a cluster. */
+    public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate runAsyncUnderRecovery(
+            Rpc<Q, R> rpc, Function<Q, CompletableFuture<R>> begin, Function<ErrorCode, R> refuse) {
+        return runAsyncIf(
+                error -> error.isOk() || error == ErrorCode.ERR_UNDER_RECOVERY,
+                rpc,
+                (caller, request) -> begin.apply(request),
+                refuse);
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate runAsyncIf(
+            Predicate<ErrorCode> isAccepted,
+            Rpc<Q, R> rpc,
+            BiFunction<Caller, Q, CompletableFuture<R>> begin,
+            Function<ErrorCode, R> refuse) {
         register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
-            if (error.isOk()) {
+            if (isAccepted.test(error)) {
                 LOG.info("{} from {}: {}", rpc, caller.remote(), truncateForLog(request));
                 reply(orRefusal(begin.apply(caller, request), refuse), responder);
             } else {
@@ -153,7 +172,7 @@ public final class LeaderGate {
     /** Answers {@code rpc} once the command's decision is committed. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate write(
             Rpc<Q, R> rpc, Function<Q, Command<R>> command, Function<ErrorCode, R> refuse) {
-        return writeThenRun(rpc, command, Function.identity(), refuse, false);
+        return writeThenRun(rpc, command, Function.identity(), refuse);
     }
 
     /**
@@ -202,32 +221,17 @@ public final class LeaderGate {
      * Answers {@code rpc} once the command's decision is committed and the follow-up action has run.
      *
      * @param act called on the leader's event loop
-     * @param foundsCluster whether the RPC is also accepted while the server waits to recover a cluster
      */
     public <Q extends TBase<?, ?>, D, R extends TBase<?, ?>> LeaderGate writeThenRun(
-            Rpc<Q, R> rpc,
-            Function<Q, Command<D>> command,
-            Function<D, R> act,
-            Function<ErrorCode, R> refuse,
-            boolean foundsCluster) {
-        return on(rpc, command, act.andThen(CompletableFuture::completedFuture), refuse, foundsCluster);
-    }
-
-    private <Q extends TBase<?, ?>, D, R extends TBase<?, ?>> LeaderGate on(
-            Rpc<Q, R> rpc,
-            Function<Q, Command<D>> command,
-            Function<D, CompletableFuture<R>> act,
-            Function<ErrorCode, R> refuse,
-            boolean foundsCluster) {
+            Rpc<Q, R> rpc, Function<Q, Command<D>> command, Function<D, R> act, Function<ErrorCode, R> refuse) {
         register(rpc, (caller, header, request, responder) -> {
             ErrorCode error = check();
-            boolean mayFound = foundsCluster && isFounding(error);
-            if (!error.isOk() && !mayFound) {
+            if (!error.isOk()) {
                 responder.reply(refuse.apply(error));
                 return;
             }
             LOG.info("{} from {}: {}", rpc, caller.remote(), truncateForLog(request));
-            reply(submit(command.apply(request), act, refuse), responder);
+            reply(submit(command.apply(request), act.andThen(CompletableFuture::completedFuture), refuse), responder);
         });
         return this;
     }
@@ -284,10 +288,6 @@ public final class LeaderGate {
         return leader.findLeader().filter(self::equals).isPresent()
                 ? ErrorCode.ERR_SERVICE_NOT_ACTIVE
                 : ErrorCode.ERR_FORWARD_TO_OTHERS;
-    }
-
-    private static boolean isFounding(ErrorCode error) {
-        return error == ErrorCode.ERR_UNDER_RECOVERY;
     }
 
     /** Maps a failure to an error reply. A redirected client retries, and returns here if this server still leads. */

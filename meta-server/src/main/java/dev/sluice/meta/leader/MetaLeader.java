@@ -5,6 +5,7 @@ import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.journal.Journal;
 import dev.sluice.meta.journal.JournalListener;
 import dev.sluice.meta.journal.ProposeOutcome;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.meta.state.JournalEntry;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
@@ -135,6 +136,11 @@ public final class MetaLeader {
     /** The position of the last applied entry. Must be called on the event loop. */
     public JournalPosition applied() {
         return applied;
+    }
+
+    /** The position of the committed state. Must be called on the event loop. */
+    public HistoryPosition position() {
+        return HistoryPosition.of(state, applied.term(), applied.index());
     }
 
     /** Allows the journal to discard entries up to {@code index}, which this server's images cover. */

@@ -6,6 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.WireAddress;
@@ -51,7 +52,7 @@ final class DirectiveFactory {
         directive.setBallot(partition.ballot().number());
         directive.setSecondaries(List.<WireAddress>of());
         directive.setLearners(List.<WireAddress>of());
-        directive.setApp(describe(app));
+        directive.setApp(describe(app, state.format()));
         directive.setMinReplicaCount(Math.min(minReplicaCount, app.maxReplicaCount()));
         if (partition.waitsForElection() && app.isAvailable()) {
             // No replica has a role, and every copy is kept.
@@ -124,7 +125,11 @@ final class DirectiveFactory {
         return directive;
     }
 
-    private static AppDescription describe(App app) {
-        return new AppDescription(app.id(), app.name(), app.partitionCount(), app.maxReplicaCount(), app.envs());
+    private static AppDescription describe(App app, int format) {
+        AppDescription description =
+                new AppDescription(app.id(), app.name(), app.partitionCount(), app.maxReplicaCount(), app.envs());
+        return app.isAvailable() || format < HistoryPosition.SINCE
+                ? description
+                : description.setDroppedSecond(app.droppedSecond()).setExpireSecond(app.expireSecond());
     }
 }

@@ -4,8 +4,10 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.internal.PartitionDirective;
+import dev.sluice.wire.internal.StatePosition;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -189,6 +192,14 @@ public final class NodeDirectives {
         @Override
         public Function<Gpid, Optional<PartitionDirective>> directiveFor() {
             return gpid -> factory.directiveFor(listings.state(), learners, handOvers, writeHolds, gpid, node);
+        }
+
+        @Override
+        public @Nullable StatePosition position() {
+            HistoryPosition now = leader.position();
+            return listings.state().format() < HistoryPosition.SINCE
+                    ? null
+                    : new StatePosition(now.era(), now.term(), now.index());
         }
     }
 }

@@ -232,6 +232,10 @@ public final class NodeRegistry implements StateListener {
             return;
         }
         directives.onChanged(TouchedPartitions.of(before, after, records), after);
+        if (before.format() != after.format()) {
+            // Directives depend on the format version.
+            sessions.values().forEach(NodeSession::markListingDue);
+        }
         for (MetaRecord record : records) {
             if (record instanceof NodeRegistered registered) {
                 if (registered.incarnation() == Node.NO_RUN) {

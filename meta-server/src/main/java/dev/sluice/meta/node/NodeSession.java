@@ -13,6 +13,7 @@ import dev.sluice.wire.internal.NodeStreamDown;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
+import dev.sluice.wire.internal.StatePosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -154,12 +155,12 @@ final class NodeSession {
             Set<Gpid> all = new LinkedHashSet<>(listing.concerning());
             all.addAll(replicas.keySet());
             sent.keySet().retainAll(all);
-            sendFrames(term, directives(all, listing.directiveFor(), false), true);
+            sendFrames(term, directives(all, listing.directiveFor(), false), listing.position(), true);
         } else if (!dirty.isEmpty()) {
             List<PartitionDirective> changed = directives(dirty, listing.directiveFor(), true);
             dirty.clear();
             if (!changed.isEmpty()) {
-                sendFrames(term, changed, false);
+                sendFrames(term, changed, listing.position(), false);
             }
         }
     }
@@ -169,6 +170,10 @@ final class NodeSession {
         Collection<Gpid> concerning();
 
         Function<Gpid, Optional<PartitionDirective>> directiveFor();
+
+        /** The position of the state that the directives derive from; null while the format version has none. */
+        @Nullable
+        StatePosition position();
     }
 
     /** Stores a report. Returns true if it differs from the previous one. */
@@ -190,13 +195,15 @@ final class NodeSession {
         return found;
     }
 
-    private void sendFrames(long term, List<PartitionDirective> directives, boolean listing) {
+    private void sendFrames(
+            long term, List<PartitionDirective> directives, @Nullable StatePosition position, boolean listing) {
         int from = 0;
         do {
             int to = Math.min(directives.size(), from + DIRECTIVES_PER_FRAME);
             NodeStreamDown frame = new NodeStreamDown();
             frame.setDirectives(new Directives(
-                    term, new ArrayList<>(directives.subList(from, to)), listing && to == directives.size()));
+                            term, new ArrayList<>(directives.subList(from, to)), listing && to == directives.size())
+                    .setPosition(position));
             send(frame);
             from = to;
         } while (from < directives.size());

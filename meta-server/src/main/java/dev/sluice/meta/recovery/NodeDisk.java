@@ -3,6 +3,7 @@ package dev.sluice.meta.recovery;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.HistoryPosition;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +32,40 @@ public record NodeDisk(HostPort node, String clusterId, int format, List<Replica
             Ballot lastBallot,
             long lastCommittedDecree,
             long lastPreparedDecree,
-            @Nullable Description app) {}
+            @Nullable Description app,
+            LoadProgress loads) {}
 
-    /** An app as the leader last described it to the replica. */
-    public record Description(String name, int partitionCount, int maxReplicaCount, SortedMap<String, String> envs) {}
+    /**
+     * What a replica knows about loads; all 0 for none, and from a server of an earlier release.
+     *
+     * @param published the last load that is published in its engine or its log
+     * @param staged the load that it has staged and not published
+     * @param epoch the last epoch that it has marked
+     */
+    public record LoadProgress(long published, long staged, long epoch) {
+        long lastTick() {
+            return Math.max(Math.max(published, staged), epoch);
+        }
+    }
+
+    /**
+     * An app as the leader last described it.
+     *
+     * @param drop null if the app is available, or the position is unknown
+     * @param position when this was true
+     */
+    public record Description(
+            String name,
+            int partitionCount,
+            int maxReplicaCount,
+            SortedMap<String, String> envs,
+            @Nullable Drop drop,
+            HistoryPosition position) {
+        Description dropped(Drop newDrop) {
+            return new Description(name, partitionCount, maxReplicaCount, envs, newDrop, position);
+        }
+    }
+
+    /** When an app was dropped, and when it is purged, as Unix time. */
+    public record Drop(long atSecond, long expireSecond) {}
 }

@@ -5,14 +5,17 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.backup.MetaBackup;
 import dev.sluice.meta.node.ReportListener;
 import dev.sluice.meta.recovery.MetaStateRebuilder.Result;
 import dev.sluice.meta.recovery.NodeDisk.Description;
 import dev.sluice.meta.recovery.NodeDisk.Replica;
 import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.ReplicaOnDisk;
+import dev.sluice.wire.internal.StatePosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -54,7 +57,8 @@ public final class NodeDiskCollector implements ReportListener {
      *
      * @param skipBad whether to skip nodes without a recent report; otherwise they abort the rebuild
      */
-    public Result rebuild(Collection<HostPort> nodes, boolean skipBad, boolean skipLost, long wallMs) {
+    public Result rebuild(
+            Collection<HostPort> nodes, boolean skipBad, boolean skipLost, @Nullable MetaBackup backup, long wallMs) {
         long nowMs = loop.nowMs();
         List<NodeDisk> disks = new ArrayList<>();
         List<HostPort> bad = new ArrayList<>();
@@ -67,7 +71,7 @@ public final class NodeDiskCollector implements ReportListener {
             }
         }
         if (!bad.isEmpty() && !skipBad) {
-            return new Result(ErrorCode.ERR_TRY_AGAIN, List.of(), "no recent report from these nodes: " + bad);
+            return Result.refused(ErrorCode.ERR_TRY_AGAIN, "no recent report from these nodes: " + bad);
         }
         List<HostPort> others = heard.entrySet().stream()
                 .filter(other -> nowMs - other.getValue().atMs <= FRESH_MS
@@ -77,10 +81,12 @@ public final class NodeDiskCollector implements ReportListener {
                 .toList();
         int lastAppId = heard.values().stream()
                 .flatMap(reported -> reported.disk.replicas().stream())
-                .mapToInt(replica -> replica.gpid().appId())
+                .mapToInt(replica -> Math.max(
+                        replica.gpid().appId(),
+                        replica.app() == null ? 0 : replica.app().position().era()))
                 .max()
                 .orElse(0);
-        Result result = MetaStateRebuilder.of(disks, lastAppId, skipLost, wallMs, level);
+        Result result = MetaStateRebuilder.of(disks, backup, lastAppId, skipLost, wallMs, level);
         List<String> hints = new ArrayList<>();
         if (!bad.isEmpty()) {
             hints.add("skipped nodes without a recent report: " + bad);
@@ -88,10 +94,13 @@ public final class NodeDiskCollector implements ReportListener {
         if (!others.isEmpty()) {
             hints.add("nodes that also have replicas but were not listed: " + others);
         }
+        if (!hints.isEmpty()) {
+            hints.add("writes, drops, renames and changes of access lists that only those nodes have seen are lost");
+        }
         if (!result.hint().isEmpty()) {
             hints.add(result.hint());
         }
-        return new Result(result.error(), result.records(), String.join("\n", hints));
+        return new Result(result.error(), result.records(), result.histories(), String.join("\n", hints));
     }
 
     private static NodeDisk diskOf(HostPort node, NodeHello hello) {
@@ -113,7 +122,8 @@ public final class NodeDiskCollector implements ReportListener {
                 new Ballot(found.getLastPreparedBallot()),
                 found.getLastCommittedDecree(),
                 found.getLastPreparedDecree(),
-                describe(found.getApp()));
+                describe(found.getApp()),
+                new NodeDisk.LoadProgress(found.getPublishedLoadId(), found.getStagedLoadId(), found.getEpoch()));
     }
 
     private static @Nullable Description describe(@Nullable AppDescription app) {
@@ -123,6 +133,16 @@ public final class NodeDiskCollector implements ReportListener {
                         app.getAppName(),
                         app.getPartitionCount(),
                         Math.max(1, app.getMaxReplicaCount()),
-                        app.getEnvs() == null ? new TreeMap<>() : new TreeMap<>(app.getEnvs()));
+                        app.getEnvs() == null ? new TreeMap<>() : new TreeMap<>(app.getEnvs()),
+                        app.isSetDroppedSecond()
+                                ? new NodeDisk.Drop(app.getDroppedSecond(), app.getExpireSecond())
+                                : null,
+                        positionOf(app.getPosition()));
+    }
+
+    private static HistoryPosition positionOf(@Nullable StatePosition position) {
+        return position == null
+                ? HistoryPosition.UNKNOWN
+                : new HistoryPosition(position.getEra(), position.getTerm(), position.getIndex());
     }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.meta.state;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.common.rpc.FormatVersions;
 
 /** Journal records about the cluster as a whole. */
@@ -29,6 +30,38 @@ public sealed interface ClusterRecord extends MetaRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             return state.withFormerApps(lastAppId);
+        }
+    }
+
+    /** A lost journal has issued load ids and epochs up to {@code tick}. */
+    @JsonTypeName("tick_raised")
+    record TickRaised(long tick) implements ClusterRecord {
+        @Override
+        public int since() {
+            return HistoryPosition.SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withLoads(state.loads().ticked(tick));
+        }
+    }
+
+    /** Restores what a meta backup knows about the earlier loads and checkpoints of a rebuilt app. */
+    @JsonTypeName("history_restored")
+    record HistoryRestored(LoadHistory history, GenerationSizes sizes, AppCheckpoints checkpoints)
+            implements ClusterRecord {
+        @Override
+        public int since() {
+            return HistoryPosition.SINCE;
+        }
+
+        @Override
+        public MetaState replayOn(MetaState state) {
+            int appId = state.requireApp(history.appId()).id();
+            return state.withLoads(state.loads().withSizes(appId, sizes))
+                    .withLoadHistory(history)
+                    .withAppCheckpoints(checkpoints);
         }
     }
 

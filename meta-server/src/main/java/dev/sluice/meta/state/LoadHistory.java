@@ -52,6 +52,19 @@ public record LoadHistory(int appId, List<RecordedLoad> loads, DataTimes dataTim
         return !loads.isEmpty() && loads.get(0).loadId() == loadId;
     }
 
+    /** Returns the history after loads that it has missed, which leaves the current generation and the age of its rows unknown. */
+    public LoadHistory withoutDataTimes() {
+        return new LoadHistory(appId, loads, DataTimes.NONE);
+    }
+
+    /** Gives the newest load this result and end time, unless it has them already. */
+    public LoadHistory closed(RecordedLoad.Result result, long atMs) {
+        if (loads.isEmpty() || loads.get(0).endedAtMs() != 0) {
+            return this;
+        }
+        return withNewest(loads.get(0).orDecided(result).ended(atMs), dataTimes);
+    }
+
     LoadHistory started(LoadPlan plan, LoadOrigin origin) {
         List<RecordedLoad> next = new ArrayList<>(loads.subList(0, Math.min(loads.size(), LOADS_MAX - 1)));
         next.add(0, RecordedLoad.started(plan, origin));

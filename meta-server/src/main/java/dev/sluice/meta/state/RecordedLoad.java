@@ -67,6 +67,12 @@ public record RecordedLoad(
                 endedAtMs);
     }
 
+    RecordedLoad orDecided(Result decided) {
+        return result != null
+                ? this
+                : new RecordedLoad(loadId, origin, source, mode, rollbackTo, size, decided, endedAtMs);
+    }
+
     RecordedLoad ended(long atMs) {
         return new RecordedLoad(loadId, origin, source, mode, rollbackTo, size, result, atMs);
     }

@@ -10,6 +10,7 @@ import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.meta.node.WriteHolds;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -112,6 +113,11 @@ final class FakePartitionAdmin implements PartitionAdmin {
     @Override
     public <R> CompletableFuture<R> whileWritesHeld(int appId, Function<WriteHolds.Hold, CompletableFuture<R>> action) {
         throw new UnsupportedOperationException("there are no primaries to hold writes");
+    }
+
+    @Override
+    public boolean isPartlyLoaded(MetaState state, App app) {
+        return false;
     }
 
     @Override

@@ -95,7 +95,7 @@ class RecoveryTest extends StreamFixture {
 
     private Result recover(boolean skipBad, HostPort... nodes) {
         var done = leader.submit((state, wallMs) -> {
-            Result result = survey.rebuild(List.of(nodes), skipBad, false, wallMs);
+            Result result = survey.rebuild(List.of(nodes), skipBad, false, null, wallMs);
             return new Decision<>(result, result.records());
         });
         time.runDue();

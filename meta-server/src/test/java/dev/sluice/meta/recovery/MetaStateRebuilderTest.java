@@ -6,23 +6,30 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.backup.MetaBackup;
 import dev.sluice.meta.recovery.MetaStateRebuilder.Result;
 import dev.sluice.meta.recovery.NodeDisk.Description;
+import dev.sluice.meta.recovery.NodeDisk.LoadProgress;
 import dev.sluice.meta.recovery.NodeDisk.Replica;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.FunctionLevel;
+import dev.sluice.meta.state.HistoryPosition;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.PartitionRecord;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class MetaStateRebuilderTest {
+    private static final Map<String, String> READERS = Map.of("replica_access_controller.readers", "ada");
     private static final Description ORDERS =
-            new Description("orders", 2, 3, new TreeMap<>(Map.of("default_ttl", "60")));
+            new Description("orders", 2, 3, new TreeMap<>(Map.of("default_ttl", "60")), null, HistoryPosition.UNKNOWN);
 
     @Test
     void clusterAppsAndConfigurationsAreRebuilt() {
@@ -55,7 +62,7 @@ class MetaStateRebuilderTest {
 
     @Test
     void newestAppDescriptionWins() {
-        Description renamed = new Description("bills", 2, 5, new TreeMap<>());
+        Description renamed = new Description("bills", 2, 5, new TreeMap<>(), null, HistoryPosition.UNKNOWN);
         MetaState state = rebuilt(
                 disk(1, "c-1", replica(2, 0, 9, 5, 1, renamed)), disk(2, "c-1", replica(2, 1, 4, 4, 1, ORDERS)));
         assertThat(state.requireApp(2).name()).isEqualTo("bills");
@@ -63,31 +70,116 @@ class MetaStateRebuilderTest {
     }
 
     @Test
-    void twoAppsOfOneNameGetTwoNames() {
-        Description single = new Description("orders", 1, 1, new TreeMap<>());
-        Result result = rebuild(false, disk(1, "c-1", replica(2, 0, 1, 1, 1, single), replica(3, 0, 1, 1, 1, single)));
+    void withoutPositionsTheHighestIdKeepsTheName() {
+        Description single = app("orders", 0);
+        Result result = rebuild(false, disk(1, "c-1", only(2, single), only(3, single)));
         MetaState state = MetaState.EMPTY.replay(result.records());
-        assertThat(state.apps()).extracting(App::name).containsExactly("orders", "orders_3");
-        assertThat(result.hint()).contains("app 3 was renamed to 'orders_3'");
+
+        assertThat(state.findApp("orders").map(App::id)).contains(3);
+        assertThat(state.requireApp(2)).returns("orders", App::name).returns(Long.MAX_VALUE, App::expireSecond);
+        assertThat(result.hint()).contains("app 2 'orders' counts as dropped", "does not record drops");
     }
 
-    /** A cluster that was recovered twice may have such names. */
     @Test
-    void generatedAppNameAvoidsCollisions() {
-        Description orders = new Description("orders", 1, 1, new TreeMap<>());
-        Description taken = new Description("orders_3", 1, 1, new TreeMap<>());
-        MetaState state = rebuilt(disk(
-                1,
-                "c-1",
-                replica(2, 0, 1, 1, 1, orders),
-                replica(3, 0, 1, 1, 1, orders),
-                replica(4, 0, 1, 1, 1, taken)));
-        assertThat(state.apps()).extracting(App::name).containsExactly("orders", "orders_3_3", "orders_3");
+    void withoutPositionsAServerThatWasDownIsOutvoted() {
+        Description locked = new Description("bills", 2, 3, new TreeMap<>(READERS), null, HistoryPosition.UNKNOWN);
+        Result result = rebuild(
+                false,
+                disk(1, "c-1", replica(2, 0, 9, 9, 1, ORDERS), replica(2, 1, 3, 3, 1, ORDERS)),
+                disk(2, "c-1", replica(2, 0, 9, 9, 1, locked), replica(2, 1, 4, 4, 1, locked)));
+
+        assertThat(MetaState.EMPTY.replay(result.records()).requireApp(2).envs())
+                .isEqualTo(READERS);
+        assertThat(result.hint()).contains("its replicas disagree", "access lists");
+    }
+
+    @Test
+    void latestOwnerKeepsANameWhateverItsId() {
+        MetaState state = rebuilt(
+                disk(1, "c-1", only(2, app("users", 20)), only(4, app("b", 20)), only(5, app("a", 20))),
+                disk(2, "c-1", only(2, app("next", 10)), only(3, app("users", 10)), only(4, app("a", 10))));
+
+        assertThat(state.apps().stream().filter(App::isAvailable).map(app -> app.id() + app.name()))
+                .containsExactly("2users", "4b", "5a");
+    }
+
+    @Test
+    void newerOfBackupAndReplicasDecides() {
+        MetaState saved = saved("renamed", "dropped", "purged", "recalled", "users")
+                .replay(List.of(
+                        new AppRecord.AppEnvsChanged(1, new TreeMap<>(READERS), List.of()),
+                        new AppRecord.AppDropped(2, 1, 900),
+                        new AppRecord.AppDropped(3, 1, 2),
+                        new AppRecord.AppExpired(3),
+                        new AppRecord.AppDropped(4, 1, 900)));
+        Result result = withBackup(
+                saved,
+                disk(
+                        1,
+                        "c-1",
+                        only(1, app("users", 10)),
+                        only(2, app("dropped", 10)),
+                        only(3, app("purged", 10)),
+                        only(4, app("back", 60)),
+                        only(6, app("new", 60))));
+        MetaState state = MetaState.EMPTY.replay(result.records());
+
+        assertThat(state.apps().stream().filter(App::isAvailable).map(App::name))
+                .containsExactly("renamed", "back", "new");
+        assertThat(state.requireApp(1).envs()).isEqualTo(READERS);
+        assertThat(state.requireApp(2).expireSecond()).isEqualTo(900);
+        assertThat(state.requireApp(3).hasExpired(OptionalLong.of(5_000))).isTrue();
+        assertThat(state.isExpired(5)).as("a server may return with it").isFalse();
+        assertThat(result.hint()).contains("app 5 'users' is not restored", "app 6 'new' is not in the backup");
+    }
+
+    @Test
+    void nameOfAnAppWithoutReplicasDoesNotReturnToAnEarlierOwner() {
+        MetaState saved =
+                saved("old", "users").replay(List.of(new AppRecord.AppDropped(1, 1, 2), new AppRecord.AppExpired(1)));
+
+        assertThat(MetaState.EMPTY
+                        .replay(withBackup(saved, disk(1, "c-1", only(1, app("users", 10))))
+                                .records())
+                        .findApp("users"))
+                .isEmpty();
+    }
+
+    @Test
+    void idsBallotsAndTicksNeverGoBack() {
+        MetaState saved = saved("a")
+                .replay(List.of(
+                        new ClusterRecord.ClusterRebuilt(7_000),
+                        new ClusterRecord.TickRaised(80_000),
+                        new PartitionRecord.PartitionsConfigured(
+                                1, List.of(new Configuration(new Gpid(1, 0), new Ballot(3_000), n(1), List.of())))));
+        MetaState state = MetaState.EMPTY.replay(withBackup(saved, disk(1, "c-1", only(1, app("a", 10))))
+                .records());
+        assertThat(state.lastAppId()).isEqualTo(8_000);
+        assertThat(state.requirePartition(new Gpid(1, 0)).ballot().number()).isEqualTo(4_000);
+        assertThat(state.loads().lastTick()).isEqualTo(80_000);
+
+        Replica ahead = new Replica(
+                new Gpid(1, 0), Ballot.NONE, Ballot.NONE, 1, 1, app("a", 10), new LoadProgress(5, 0, 90_000));
+        assertThat(MetaState.EMPTY
+                        .replay(withBackup(saved, disk(1, "c-1", ahead)).records())
+                        .loads()
+                        .lastTick())
+                .isEqualTo(90_000);
+    }
+
+    @Test
+    void droppedAppThatHasLostAPartitionBlocksNothing() {
+        Result result =
+                rebuild(false, disk(1, "c-1", replica(2, 0, 1, 1, 1, ORDERS.dropped(new NodeDisk.Drop(1, 900)))));
+
+        assertThat(result.error()).isEqualTo(ErrorCode.ERR_OK);
+        assertThat(result.hint()).contains("the dropped app 2 'orders' cannot be recalled");
     }
 
     @Test
     void invalidAppIdIsSkipped() {
-        Description orders = new Description("orders", 1, 1, new TreeMap<>());
+        Description orders = new Description("orders", 1, 1, new TreeMap<>(), null, HistoryPosition.UNKNOWN);
         MetaState state = rebuilt(disk(
                 1,
                 "c-1",
@@ -146,6 +238,31 @@ class MetaStateRebuilderTest {
         assertThat(rebuild(false, disk(1, "")).error()).isEqualTo(ErrorCode.ERR_INVALID_PARAMETERS);
     }
 
+    /** An app of one partition, as of a journal index; 0 for data without positions. */
+    private static Description app(String name, long index) {
+        return new Description(name, 1, 1, new TreeMap<>(), null, new HistoryPosition(0, Math.min(1, index), index));
+    }
+
+    private static Replica only(int appId, Description app) {
+        return replica(appId, 0, 1, 1, 1, app);
+    }
+
+    private static MetaState saved(String... names) {
+        MetaState state = MetaState.EMPTY.replay(List.of(
+                new ClusterRecord.ClusterCreated("c-1", 0, FunctionLevel.STEADY), new ClusterRecord.FormatRaised(8)));
+        for (String name : names) {
+            state = state.replay(List.of(new AppRecord.AppCreated(
+                    state.lastAppId() + 1, name, "pegasus", 1, 1, new TreeMap<>(), true, false, 0)));
+        }
+        return state;
+    }
+
+    /** Rebuilds with a backup of journal index 50. */
+    private static Result withBackup(MetaState saved, NodeDisk... disks) {
+        MetaBackup backup = new MetaBackup("/b", HistoryPosition.of(saved, 1, 50), saved, List.of());
+        return MetaStateRebuilder.of(List.of(disks), backup, 9, false, 5_000, FunctionLevel.STEADY);
+    }
+
     private static MetaState rebuilt(NodeDisk... disks) {
         Result result = rebuild(false, disks);
         assertThat(result.error()).isEqualTo(ErrorCode.ERR_OK);
@@ -153,7 +270,7 @@ class MetaStateRebuilderTest {
     }
 
     private static Result rebuild(boolean skipLost, NodeDisk... disks) {
-        return MetaStateRebuilder.of(List.of(disks), 9, skipLost, 5_000, FunctionLevel.STEADY);
+        return MetaStateRebuilder.of(List.of(disks), null, 9, skipLost, 5_000, FunctionLevel.STEADY);
     }
 
     private static NodeDisk disk(int number, String cluster, Replica... replicas) {
@@ -162,7 +279,14 @@ class MetaStateRebuilderTest {
 
     private static Replica replica(
             int appId, int index, long ballot, long lastBallot, long prepared, @Nullable Description app) {
-        return new Replica(new Gpid(appId, index), new Ballot(ballot), new Ballot(lastBallot), prepared, prepared, app);
+        return new Replica(
+                new Gpid(appId, index),
+                new Ballot(ballot),
+                new Ballot(lastBallot),
+                prepared,
+                prepared,
+                app,
+                new LoadProgress(0, 0, 0));
     }
 
     private static HostPort n(int number) {

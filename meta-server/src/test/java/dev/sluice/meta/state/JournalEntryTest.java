@@ -10,10 +10,12 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.PublishConditions;
 import dev.sluice.bulkload.load.app.AppPhase;
+import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.bulkload.load.app.Hold;
 import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.ManifestPin;
+import dev.sluice.bulkload.load.app.SetSize;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -223,7 +225,31 @@ class JournalEntryTest {
                     9960,
                     new LoadChange.LiveRowsCounted(new LiveRowCount(5, List.of(new LiveRowCount.Drop(400, 2))))),
             new AppRecord.AppCreated(1002, "users_new", "pegasus", 2, 3, new TreeMap<>(), true, false, 10, 10_001),
-            new CheckpointRecord.CheckpointsInherited(1002, 1001));
+            new CheckpointRecord.CheckpointsInherited(1002, 1001),
+            new ClusterRecord.TickRaised(20_000),
+            new ClusterRecord.HistoryRestored(
+                    new LoadHistory(
+                            1001,
+                            List.of(new RecordedLoad(
+                                    9980,
+                                    new LoadOrigin("ada", 9981, 9982, false),
+                                    new LoadSource("local", "r", "c", "users"),
+                                    2,
+                                    0,
+                                    new SetSize(5L, 600, new LiveRowCount(5, List.of())),
+                                    new RecordedLoad.Result(
+                                            BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, "")),
+                                    9990)),
+                            new DataTimes(
+                                    9980,
+                                    new TreeMap<>(Map.of(9980L, 9982L)),
+                                    new TreeMap<>(Map.of(9980L, new GenerationExports(Export.at(9982), 9983))))),
+                    new GenerationSizes(9980, List.of(new GenerationSizes.Made(9980, new SetSize(5L, 600)))),
+                    new AppCheckpoints(
+                            1001,
+                            List.of(new Checkpoint(9991, "local", "b", "users", 9991, 9992, true, false, null, true)),
+                            null,
+                            9991)));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -266,7 +292,7 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
-            if (record.toString().matches(".*(Export\\[|appId=1002).*")) {
+            if (record.toString().matches(".*(Export\\[|TickRaised|appId=1002).*")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(8);
                 continue;
             }

@@ -137,6 +137,9 @@ public final class Reporter {
                         slot.durableDecree())
                 .setFailed(replica.role().name() == RoleName.ERROR)
                 .setApp(storage.metadata().identity().app())
+                .setPublishedLoadId(Math.max(slot.publishedLoadId(), recentMutations.newestPublishedLoadId()))
+                .setStagedLoadId(loads.stagedLoadId())
+                .setEpoch(slot.epoch())
                 .setLastPreparedBallot(lastPreparedBallot());
     }
 

@@ -448,6 +448,9 @@ public final class NodeStream implements AutoCloseable {
         for (PartitionDirective directive : directives.getPartitions()) {
             listed.add(Wire.gpid(directive.getGpid()));
             removed.remove(Wire.gpid(directive.getGpid()));
+            if (directives.isSetPosition() && directive.isSetApp()) {
+                directive.getApp().setPosition(directives.getPosition());
+            }
             node.onDirective(directive);
         }
         if (directives.isComplete()) {

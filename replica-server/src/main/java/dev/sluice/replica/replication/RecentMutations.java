@@ -119,6 +119,14 @@ public final class RecentMutations {
                 .findFirst();
     }
 
+    /** The id of the last load that an in-memory mutation publishes; 0 for none. */
+    public long newestPublishedLoadId() {
+        return tail.values().stream()
+                .mapToLong(mutation -> mutation.change() instanceof Change.Publish publish ? publish.loadId() : 0)
+                .max()
+                .orElse(0);
+    }
+
     /** Returns up to about {@code bytesMax} of in-memory mutations starting at the decree; at least one, if any exists. */
     List<Mutation> slice(long fromDecree, long bytesMax) {
         List<Mutation> slice = new ArrayList<>();

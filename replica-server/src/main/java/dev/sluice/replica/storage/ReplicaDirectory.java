@@ -10,6 +10,7 @@ import dev.sluice.common.file.NewerFormatException;
 import dev.sluice.replica.disk.ChecksummedJson;
 import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.wire.internal.AppDescription;
+import dev.sluice.wire.internal.StatePosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -144,6 +145,15 @@ public final class ReplicaDirectory {
                 .put("partition_count", app.getPartitionCount())
                 .put("max_replica_count", app.getMaxReplicaCount())
                 .put("ballot", identity.ballot().number());
+        if (app.isSetDroppedSecond()) {
+            json.put("dropped_second", app.getDroppedSecond()).put("expire_second", app.getExpireSecond());
+        }
+        if (app.isSetPosition()) {
+            json.putObject("position")
+                    .put("era", app.getPosition().getEra())
+                    .put("term", app.getPosition().getTerm())
+                    .put("index", app.getPosition().getIndex());
+        }
         ObjectNode envs = json.putObject("envs");
         new TreeMap<>(app.getEnvs()).forEach(envs::put);
         writeAtomically(files, path.resolve("replica.json"), ChecksummedJson.encode(json));
@@ -174,6 +184,17 @@ public final class ReplicaDirectory {
                 json.path("partition_count").asInt(),
                 json.path("max_replica_count").asInt(MAX_REPLICA_COUNT_USUAL),
                 envs);
+        if (json.has("dropped_second")) {
+            app.setDroppedSecond(json.path("dropped_second").asLong())
+                    .setExpireSecond(json.path("expire_second").asLong());
+        }
+        JsonNode position = json.path("position");
+        if (position.isObject()) {
+            app.setPosition(new StatePosition(
+                    position.path("era").asInt(),
+                    position.path("term").asLong(),
+                    position.path("index").asLong()));
+        }
         return new Identity(
                 json.path("cluster_id").asText(),
                 gpid,

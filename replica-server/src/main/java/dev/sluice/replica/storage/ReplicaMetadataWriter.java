@@ -28,6 +28,7 @@ public final class ReplicaMetadataWriter {
 
     private volatile CompletableFuture<@Nullable Void> written = CompletableFuture.completedFuture(null);
     private long hintAtMs;
+    private volatile boolean hasSavedPosition;
     /** The last hint write failed, and that has been logged. */
     private boolean hintFails;
 
@@ -45,16 +46,23 @@ public final class ReplicaMetadataWriter {
     public void save(AppDescription app, Ballot ballot) {
         ReplicaDirectory.Identity now =
                 new ReplicaDirectory.Identity(identity.clusterId(), identity.gpid(), app, ballot);
-        if (now.equals(identity)) {
+        // Every journal entry advances the position. That alone is written once, because the replica may have missed
+        // changes while it was closed.
+        boolean onlyPositionDiffers = ballot.equals(identity.ballot())
+                && app.deepCopy().setPosition(identity.app().getPosition()).equals(identity.app());
+        boolean isWritten = onlyPositionDiffers && (hasSavedPosition || !app.isSetPosition());
+        identity = now;
+        if (isWritten) {
             return;
         }
-        identity = now;
+        hasSavedPosition = app.isSetPosition();
         maintenance.execute(() -> {
             // The pool has several threads: without the lock an older ballot could be written last.
             synchronized (directory) {
                 try {
                     directory.write(identity);
                 } catch (IOException e) {
+                    hasSavedPosition = false;
                     LOG.warn("{}: cannot write replica.json", identity.gpid(), e);
                 }
             }

@@ -5,18 +5,25 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.Watch;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that trigger a meta image and show its status. */
+/** Commands that trigger a meta image, show its status, and back the meta state up. */
 public final class MetaImageCommands {
     private MetaImageCommands() {}
 
     public static List<Object> all() {
-        return List.of(new Checkpoint(), new Status());
+        return List.of(new Checkpoint(), new Status(), new Backup());
     }
 
     @Command(
@@ -45,6 +52,46 @@ public final class MetaImageCommands {
                             ? List.of()
                             : List.of(HostNames.server(member).toString()));
             session.printMessage(json, "a meta image is being written; 'meta_checkpoint_status' shows its progress");
+            return ExitCodes.DONE;
+        }
+    }
+
+    @Command(
+            name = "meta_backup",
+            description = "Backs the meta state up to a block store for 'recover', and prints the file.",
+            footer = {"The newest 24 backups below a root are kept.", "", "Example: meta_backup s3://backups/meta"})
+    private static final class Backup extends SessionCommand {
+        @Parameters(
+                arity = "0..1",
+                defaultValue = "",
+                paramLabel = "<root>",
+                description = "A directory or URI in a block store (default: meta_backup_root).")
+        private String root;
+
+        @Option(
+                names = {"-t", "--timeout_s"},
+                defaultValue = "300",
+                paramLabel = "<seconds>",
+                description = "Stop waiting after this time (default: ${DEFAULT-VALUE}).")
+        private int timeoutS;
+
+        @Override
+        public Integer call() {
+            String id = UUID.randomUUID().toString();
+            long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutS);
+            Predicate<JsonNode> isDone = answer -> answer.path("state").asText().equals("done");
+            JsonNode last = Watch.until(
+                    session,
+                    json,
+                    () -> LeaderCommand.execute(
+                            session, "meta.backup", root.isEmpty() ? List.of(id) : List.of(id, root)),
+                    answer -> isDone.test(answer) || System.nanoTime() - untilNs >= 0,
+                    (answer, display) -> {});
+            String text = last.path("text").asText();
+            if (!isDone.test(last)) {
+                throw new ShellFailure("not finished: " + text + ". Check that the meta leader can reach the store");
+            }
+            session.printMessage(json, "backed the meta state up to " + text, Map.of("backup", text));
             return ExitCodes.DONE;
         }
     }

@@ -1,6 +1,7 @@
 package dev.sluice.shell.commands.cluster;
 
 import dev.sluice.client.ClientException;
+import dev.sluice.client.Operations;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -269,8 +270,8 @@ public final class OperationCommands {
     @Command(
             name = "recover",
             description =
-                    "Rebuilds a lost meta group from the replica servers' state. The meta servers must be empty and"
-                            + " started with recover_from_replica_server.")
+                    "Rebuilds a lost meta group from the replica servers and a meta backup, and lists what it could not"
+                            + " restore. The meta servers must be empty and started with recover_from_replica_server.")
     private static final class Recover extends SessionCommand {
         private static final long AGAIN_MS = 1_000;
 
@@ -303,13 +304,29 @@ public final class OperationCommands {
                 description = "Recreate partitions that have no surviving replica as empty partitions.")
         private boolean skipLostPartitions;
 
+        @Option(
+                names = "--backup",
+                paramLabel = "<root or file>",
+                description = "Use the newest intact meta backup here (default: meta_backup_root).")
+        private @Nullable String backup;
+
+        @Option(names = "--no_backup", description = "Use no meta backup, even if meta_backup_root is set.")
+        private boolean noBackup;
+
         @Override
         public Integer call() throws InterruptedException {
             List<HostPort> nodes = nodes();
+            if (backup != null && (noBackup || backup.isEmpty())) {
+                throw new ShellFailure("specify either --backup with a directory, file or URI, or --no_backup");
+            }
+            String place = noBackup ? "" : backup;
+            Operations operations = session.admin().operations();
             long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
             while (true) {
                 try {
-                    String hint = session.admin().operations().recover(nodes, skipBadNodes, skipLostPartitions);
+                    String hint = place == null
+                            ? operations.recover(nodes, skipBadNodes, skipLostPartitions)
+                            : operations.recover(nodes, skipBadNodes, skipLostPartitions, place);
                     session.printMessage(json, hint.isEmpty() ? "recover succeed" : "recover succeed\n" + hint);
                     return ExitCodes.DONE;
                 } catch (ClientException e) {

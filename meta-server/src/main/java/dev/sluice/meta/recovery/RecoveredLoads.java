@@ -1,0 +1,131 @@
+package dev.sluice.meta.recovery;
+
+import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.GenerationSizes;
+import dev.sluice.bulkload.load.app.LoadChange;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.meta.state.ClusterRecord.HistoryRestored;
+import dev.sluice.meta.state.LoadHistory;
+import dev.sluice.meta.state.LoadRecord;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.internal.LoadGoal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Compares what the replicas of one app have published and staged with what the backup knows about its loads. */
+final class RecoveredLoads {
+    private final int appId;
+    private final MetaState saved;
+    private final List<NodeDisk.LoadProgress> partitions;
+    private final long published;
+
+    /** {@code saved} is the empty state if there is no backup. */
+    RecoveredLoads(FoundApp app, MetaState saved) {
+        this.appId = app.id();
+        this.saved = saved;
+        this.partitions =
+                app.best().stream().map(copy -> copy.replica().loads()).toList();
+        this.published = partitions.stream()
+                .mapToLong(NodeDisk.LoadProgress::published)
+                .max()
+                .orElse(0);
+    }
+
+    /** The backup's load with a hold, if every partition still has it staged, so that it was neither published nor canceled. */
+    private Optional<AppLoad> findHeld() {
+        return saved.loads()
+                .find(appId)
+                .filter(load -> load.isHolding()
+                        && load.isPinned()
+                        && load.loadId() > published
+                        && partitions.stream().allMatch(partition -> partition.staged() == load.loadId()));
+    }
+
+    /** The records that restore a held load, without an approval. They must follow the app's configurations. */
+    List<MetaRecord> restoreHeld() {
+        AppLoad load = findHeld().orElse(null);
+        if (load == null) {
+            return List.of();
+        }
+        List<LoadChange> changes = new ArrayList<>();
+        changes.add(new LoadChange.ManifestsPinned(load.partitions().stream()
+                .map(partition -> Objects.requireNonNull(partition.pin()))
+                .toList()));
+        if (load.liveRows() != null) {
+            changes.add(new LoadChange.LiveRowsCounted(load.liveRows()));
+        }
+        changes.add(new LoadChange.HoldChanged(load.holdOrNew().approved(new TreeMap<>(), 0)));
+        List<MetaRecord> records = new ArrayList<>(List.of(new LoadRecord.LoadStarted(load.plan())));
+        changes.forEach(change -> records.add(new LoadRecord.LoadChanged(appId, load.loadId(), change)));
+        return records;
+    }
+
+    /** What an operator has to know. */
+    List<String> describe() {
+        List<String> lines = new ArrayList<>();
+        long visible = countPublished(published);
+        if (visible < partitions.size()) {
+            lines.add("load " + published + " is published in only " + visible + " of " + partitions.size()
+                    + " partitions: load the app again; until then 'ls' shows it as PARTLY_LOADED");
+        }
+        long unfinished = Math.max(
+                partitions.stream()
+                        .mapToLong(NodeDisk.LoadProgress::staged)
+                        .max()
+                        .orElse(0),
+                undecidedLoadId());
+        if (findHeld().isPresent()) {
+            lines.add("load " + unfinished + " is held again, and waits for publish_bulk_load");
+        } else if (unfinished > published) {
+            lines.add("load " + unfinished + " was not published, and is not restored: start it again if it is needed");
+        }
+        if (saved.findApp(appId).isPresent() && hasMissedLoad()) {
+            lines.add("it was loaded after the backup, so its load history is incomplete, and its data age and the"
+                    + " baseline of its size guard are unknown until the next load");
+        }
+        return lines;
+    }
+
+    /** The backup's history, without what later loads have outdated. */
+    HistoryRestored history(boolean isAvailable, long wallMs) {
+        LoadHistory history = saved.loadHistoryOf(appId);
+        if (!isAvailable || findHeld().isEmpty()) {
+            history = history.closed(
+                    countPublished(undecidedLoadId()) == partitions.size()
+                            ? new RecordedLoad.Result(BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, ""))
+                            : new RecordedLoad.Result(
+                                    BulkLoadStatus.BLS_FAILED,
+                                    new LoadError(ErrorCode.ERR_UNKNOWN, "the result was lost with the meta state")),
+                    wallMs);
+        }
+        return hasMissedLoad()
+                ? new HistoryRestored(history.withoutDataTimes(), GenerationSizes.NONE, saved.checkpointsOf(appId))
+                : new HistoryRestored(history, saved.loads().sizesOf(appId), saved.checkpointsOf(appId));
+    }
+
+    private long countPublished(long loadId) {
+        return partitions.stream()
+                .filter(partition -> partition.published() == loadId)
+                .count();
+    }
+
+    /** The load whose result the backup does not know; 0 for none. */
+    private long undecidedLoadId() {
+        return saved.loads()
+                .find(appId)
+                .filter(load -> load.phase().goal() != LoadGoal.CLEAN_UP)
+                .map(AppLoad::loadId)
+                .orElse(0L);
+    }
+
+    private boolean hasMissedLoad() {
+        return published > saved.loads().lastTick() || (undecidedLoadId() > 0 && published >= undecidedLoadId());
+    }
+}
