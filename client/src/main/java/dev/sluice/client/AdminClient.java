@@ -13,6 +13,7 @@ import dev.sluice.wire.admin.ReplicaInfo;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -209,6 +210,11 @@ public final class AdminClient {
     /** Checks whether these servers and all servers of these racks can be stopped together. Fails for an unknown server or rack. */
     public StopSafety checkStop(List<HostPort> servers, List<String> racks) {
         return ClientException.await(async.checkStop(servers, racks));
+    }
+
+    /** Asks one meta server which leader it follows. Empty if it leads, or has not heard from a leader since it started. */
+    public Optional<HostPort> leaderFollowedBy(HostPort metaServer) {
+        return ClientException.await(async.leaderFollowedBy(metaServer));
     }
 
     /** Returns the cluster's properties as key-value pairs, in the order that the meta leader reports them. */

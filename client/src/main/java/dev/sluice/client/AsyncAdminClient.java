@@ -23,6 +23,7 @@ import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -350,6 +351,11 @@ public final class AsyncAdminClient {
     /** Checks whether these servers and all servers of these racks can be stopped together. Fails for an unknown server or rack. */
     public CompletableFuture<StopSafety> checkStop(List<HostPort> servers, List<String> racks) {
         return nodes.checkStop(servers, racks);
+    }
+
+    /** Asks one meta server which leader it follows. Empty if it leads, or has not heard from a leader since it started. */
+    public CompletableFuture<Optional<HostPort>> leaderFollowedBy(HostPort metaServer) {
+        return nodes.leaderFollowedBy(metaServer);
     }
 
     /** Returns the cluster's properties as key-value pairs, in the order that the meta leader reports them. */

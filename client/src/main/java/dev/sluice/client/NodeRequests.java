@@ -3,6 +3,7 @@ package dev.sluice.client;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.MetaLeaderDiscovery;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.AppInfo;
@@ -21,6 +22,7 @@ import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.admin.NodeStatus;
 import dev.sluice.wire.admin.QueryAppInfoRequest;
 import dev.sluice.wire.admin.QueryAppInfoResponse;
+import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryDiskInfoRequest;
 import dev.sluice.wire.admin.QueryDiskInfoResponse;
 import dev.sluice.wire.admin.QueryPlacementRequest;
@@ -33,6 +35,7 @@ import dev.sluice.wire.admin.ReplicaInfo;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -83,6 +86,12 @@ record NodeRequests(AdminCalls calls) {
                         CheckStopResponse::getErr,
                         CheckStopResponse::getHintMessage)
                 .thenApply(StopSafety::of);
+    }
+
+    CompletableFuture<Optional<HostPort>> leaderFollowedBy(HostPort server) {
+        QueryConfigRequest anyApp = new QueryConfigRequest().setAppName("").setPartitionIndices(List.of());
+        return calls.callServer("leader of " + server, server, AdminRpcs.QUERY_CONFIG, anyApp)
+                .thenApply(MetaLeaderDiscovery::leaderNamedBy);
     }
 
     CompletableFuture<Map<String, String>> clusterInfo() {

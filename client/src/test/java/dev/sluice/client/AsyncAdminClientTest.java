@@ -22,6 +22,8 @@ import dev.sluice.wire.admin.QueryManualCompactResponse;
 import dev.sluice.wire.admin.RenameAppResponse;
 import dev.sluice.wire.admin.StartManualCompactRequest;
 import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.admin.StartRecoveryRequest;
+import dev.sluice.wire.admin.StartRecoveryResponse;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -93,6 +95,8 @@ class AsyncAdminClientTest {
                 new Call("placement", AsyncAdminClient::placement),
                 new Call("drainNode", admin -> admin.drainNode(new HostPort("127.0.0.1", 1))),
                 new Call("cancelDrain", admin -> admin.cancelDrain(new HostPort("127.0.0.1", 1))),
+                new Call("leaderFollowedBy", admin -> admin.leaderFollowedBy(LEADER)),
+                new Call("recover", admin -> admin.operations().recover(List.of(REPLICA), false, false, "/backups")),
                 new Call("checkStop", admin -> admin.checkStop(List.of(), List.of("r1"))),
                 new Call("clusterInfo", AsyncAdminClient::clusterInfo),
                 new Call("functionLevel", AsyncAdminClient::functionLevel),
@@ -177,6 +181,24 @@ class AsyncAdminClientTest {
         held.get(0).reply(new DropAppResponse().setErr(Wire.error(ErrorCode.ERR_OK)));
 
         assertThat(drop).isCompleted();
+    }
+
+    @Test
+    void recoveryMayOutlastTheAdminTimeout() {
+        List<StartRecoveryRequest> asked = new ArrayList<>();
+        cluster.rpc
+                .server(LEADER)
+                .on(AdminRpcs.START_RECOVERY, Access.CLIENTS, (caller, header, request, responder) -> {
+                    asked.add(request);
+                    ErrorCode error = asked.size() < 60 ? ErrorCode.ERR_BUSY : ErrorCode.ERR_OK;
+                    time.schedule(1_000, () -> responder.reply(new StartRecoveryResponse(Wire.error(error), "report")));
+                });
+
+        CompletableFuture<String> report = admin.operations().recover(List.of(REPLICA), false, false);
+        time.advance(61_000);
+
+        assertThat(report).isCompletedWithValue("report");
+        assertThat(asked).containsOnly(asked.get(0)).allMatch(StartRecoveryRequest::isSetRequestId);
     }
 
     @Test

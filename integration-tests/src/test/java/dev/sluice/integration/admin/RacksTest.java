@@ -51,7 +51,8 @@ final class RacksTest {
                     .contains("safe to stop", servers.get(3).toString());
             assertThat(shell(1, "safe_to_stop --rack r1 --rack r2")).contains("not safe", "would refuse writes");
             assertThat(shell(1, "safe_to_stop --rack r9")).contains("the racks are [r1, r2, r3]");
-            assertThat(shell(1, "safe_to_stop " + meta)).contains("is not a replica server");
+            assertThat(shell(1, "safe_to_stop " + meta)).contains("would lose its quorum");
+            assertThat(shell(1, "safe_to_stop 127.0.0.1:1")).contains("is not a replica server");
 
             assertThat(shell(0, "drain_node " + servers.get(1) + " --watch")).contains("is drained");
             assertThat(shell(0, "nodes -d")).containsPattern(servers.get(1) + "\\s+ALIVE\\s+0\\s.*r2\\s+drained");

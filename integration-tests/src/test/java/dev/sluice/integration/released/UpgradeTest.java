@@ -30,6 +30,7 @@ import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.BatchReads;
 import dev.sluice.integration.meta.Writer;
 import dev.sluice.integration.process.FastStartupJvmOptions;
+import dev.sluice.shell.OpenShell;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -273,6 +274,7 @@ final class UpgradeTest {
     }
 
     private void restartMetaServer(int index) throws Exception {
+        awaitSafeToStop(layout.metaServers().get(index));
         processes.stopMetaServer(index);
         processes.startMetaServer(index);
         awaitAnswerOf(layout.metaServers().get(index));
@@ -282,10 +284,17 @@ final class UpgradeTest {
     }
 
     private void restartReplicaServer(int index) throws Exception {
+        awaitSafeToStop(layout.replicaServers().get(index));
         processes.stopReplicaServer(index);
         processes.startReplicaServer(index);
         awaitAnswerOf(layout.replicaServers().get(index));
         admin.awaitHealthy(APP, (int) PATIENCE.toMillis());
+    }
+
+    private void awaitSafeToStop(HostPort server) {
+        OpenShell.Result waited =
+                new OpenShell(client).run("", "safe_to_stop " + server + " --wait " + PATIENCE.toSeconds());
+        assertThat(waited.code()).as(waited.output()).isZero();
     }
 
     private void awaitAnswerOf(HostPort server) {

@@ -64,7 +64,7 @@ public final class Drains {
                         .chooseTarget(partition.gpid(), after, server -> true)
                         .filter(found -> !placement.isFull(found));
                 if (target.isEmpty()) {
-                    return Optional.of(describe(app, partition) + " " + noTarget());
+                    return Optional.of(describe(app, partition) + " " + noTarget(view));
                 }
                 placement.addReplica(partition.gpid(), target.get(), after);
                 after.add(target.get());
@@ -140,7 +140,18 @@ public final class Drains {
         List<HostPort> members = partition.configuration().members();
         int wanted = state.requireApp(partition.gpid().appId()).maxReplicaCount();
         if (partition.waitsForElection() || !view.isLive(members.get(0))) {
-            return Optional.of("has no live primary to copy from: see 'ls -d'");
+            return Optional.of("has no live primary to copy from: start the stopped servers among "
+                    + (partition.waitsForElection() ? partition.voters() : members) + ", and see 'ls -d'");
+        }
+        List<HostPort> dead = dependedOn(state.requireApp(partition.gpid().appId()), partition).stream()
+                .filter(node -> view.liveness(node) == NodeLiveness.DEAD)
+                .filter(node -> state.findNode(node)
+                        .filter(known -> !known.isForgotten() && !known.draining())
+                        .isPresent())
+                .toList();
+        if (!dead.isEmpty() && (move == null || move.add() == null)) {
+            return Optional.of("waits for the dead servers " + dead + ": start them, or run forget_node so that their"
+                    + " replicas are replaced before replica_assign_delay_ms_for_dropouts has passed");
         }
         if (members.size() > wanted) {
             return guard.findObstacle(
@@ -155,14 +166,18 @@ public final class Drains {
         }
         if (members.stream().filter(topology::isEligible).count()
                 == topology.eligible().size()) {
-            return Optional.of(noTarget());
+            return Optional.of(noTarget(view));
         }
         return members.size() < wanted ? Optional.of("lacks a replica, which is repaired first") : Optional.empty();
     }
 
-    private static String noTarget() {
+    private static String noTarget(ClusterView view) {
+        List<HostPort> dead = view.nodes().keySet().stream()
+                .filter(node -> view.liveness(node) == NodeLiveness.DEAD)
+                .toList();
         return "has nowhere to move: every other server is a member already, is not alive, is draining, has full disks"
-                + " or is at its replica limit (see 'sluice doctor'); " + ADD_SERVERS;
+                + " or is at its replica limit (see 'sluice doctor'); "
+                + (dead.isEmpty() ? "" : "the servers " + dead + " are dead; ") + ADD_SERVERS;
     }
 
     private static String lastCopy(App app) {

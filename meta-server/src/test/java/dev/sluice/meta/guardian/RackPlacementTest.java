@@ -197,6 +197,21 @@ class RackPlacementTest {
     }
 
     @Test
+    void aDrainNamesTheDeadServersThatItWaitsFor() {
+        ModelCluster cluster = onFirstServers(5, 3);
+        cluster.setLiveness(n(2), NodeLiveness.DEAD);
+        cluster.turn();
+        cluster.setDraining(n(1), true);
+        assertThat(progress(cluster, 1).obstacle())
+                .contains("waits for the dead servers [" + n(2) + "]", "forget_node");
+
+        ModelCluster withoutTarget = onFirstServers(4, 3);
+        withoutTarget.setDraining(n(1), true);
+        withoutTarget.setLiveness(n(4), NodeLiveness.DEAD);
+        assertThat(progress(withoutTarget, 1).obstacle()).contains("the servers [" + n(4) + "] are dead");
+    }
+
+    @Test
     void aDrainIsIncompleteWhileItsDeadServerIsNotReplaced() {
         ModelCluster cluster = onFirstServers(4, 3);
         cluster.setDraining(n(3), true);

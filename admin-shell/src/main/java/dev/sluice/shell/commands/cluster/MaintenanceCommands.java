@@ -1,17 +1,21 @@
 package dev.sluice.shell.commands.cluster;
 
+import dev.sluice.client.ClientException;
 import dev.sluice.client.PlacementStatus.Drain;
 import dev.sluice.client.StopSafety;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.Watch;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -20,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that prepare the removal or the restart of replica servers. */
+/** Commands that prepare the removal or the restart of servers. */
 public final class MaintenanceCommands {
     private MaintenanceCommands() {}
 
@@ -111,16 +115,29 @@ public final class MaintenanceCommands {
     @Command(
             name = "safe_to_stop",
             description = {
-                "Checks whether replica servers can be stopped now.",
-                "Exits with 0 if every partition would stay readable and writable, apart from a",
-                "failover. Otherwise lists the reasons and exits with 1."
+                "Checks whether replica servers or meta servers can be stopped now.",
+                "Exits with 0 if the meta group would keep its quorum and every partition would",
+                "stay readable and writable, apart from a failover. Otherwise lists the reasons",
+                "and exits with 1."
             },
-            footer = {"Examples:", "  safe_to_stop 10.0.0.4:34801", "  safe_to_stop --rack r2 --wait 600"})
+            footer = {
+                "Examples:",
+                "  safe_to_stop 10.0.0.4:34801",
+                "  safe_to_stop 10.0.0.1:34601 --wait 600",
+                "  safe_to_stop --rack r2 --wait 600"
+            })
     private static final class SafeToStop extends SessionCommand {
+        /** The errors of an election and of a restarting server. */
+        private static final Set<ErrorCode> TRANSIENT = EnumSet.of(
+                ErrorCode.ERR_TIMEOUT,
+                ErrorCode.ERR_NETWORK_FAILURE,
+                ErrorCode.ERR_FORWARD_TO_OTHERS,
+                ErrorCode.ERR_SERVICE_NOT_ACTIVE);
+
         @Parameters(
                 paramLabel = "<host:port>",
                 arity = "0..*",
-                description = "Servers that stop together, as listed by 'nodes'.")
+                description = "Servers that stop together, as listed by 'nodes' or 'meta_members'.")
         private @Nullable List<String> servers;
 
         @Option(names = "--rack", paramLabel = "<name>", description = "Include all servers of this rack. Repeatable.")
@@ -140,22 +157,22 @@ public final class MaintenanceCommands {
                     : servers.stream().map(HostNames::server).toList();
             List<String> named = racks == null ? List.of() : racks;
             if (nodes.isEmpty() && named.isEmpty()) {
-                throw new ShellFailure("name at least one replica server as host:port, or a rack with --rack");
+                throw new ShellFailure("name at least one server as host:port, or a rack with --rack");
             }
             if (waitSeconds < 0) {
                 throw new ShellFailure("invalid --wait " + waitSeconds + ": expected 0 or more seconds");
             }
             long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
             Predicate<StopSafety> isEnded = safety -> safety.isSafe() || System.nanoTime() - untilNs >= 0;
-            StopSafety safety = Watch.until(
-                    session, json, () -> session.admin().checkStop(nodes, named), isEnded, (status, display) -> {
-                        if (isEnded.test(status)) {
-                            display.clear();
-                        } else {
-                            String line = "waiting, partitions in the way: " + status.obstacleCount();
-                            display.showStep(line, List.of(line));
-                        }
-                    });
+            StopSafety safety = Watch.until(session, json, () -> check(nodes, named), isEnded, (status, display) -> {
+                if (isEnded.test(status)) {
+                    display.clear();
+                } else {
+                    String line = "waiting: " + status.obstacles().get(0)
+                            + (status.obstacleCount() > 1 ? "; and " + (status.obstacleCount() - 1) + " more" : "");
+                    display.showStep(line, List.of(line));
+                }
+            });
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("safe", safety.isSafe());
             fields.put(
@@ -164,6 +181,17 @@ public final class MaintenanceCommands {
             fields.put("obstacles", safety.obstacles());
             session.printMessage(json, describe(safety), fields);
             return safety.isSafe() ? ExitCodes.DONE : ExitCodes.FAILED;
+        }
+
+        private StopSafety check(List<HostPort> nodes, List<String> named) {
+            try {
+                return StopProbe.check(session.admin(), nodes, named);
+            } catch (ClientException e) {
+                if (waitSeconds == 0 || !TRANSIENT.contains(e.error())) {
+                    throw e;
+                }
+                return new StopSafety(nodes, 1, List.of(String.valueOf(e.getMessage())));
+            }
         }
 
         private static String describe(StopSafety safety) {

@@ -1,0 +1,194 @@
+package dev.sluice.shell.commands.cluster;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.StopSafety;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
+import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.admin.AppStatus;
+import dev.sluice.wire.admin.PartitionConfiguration;
+import dev.sluice.wire.admin.PartitionStatus;
+import dev.sluice.wire.admin.ReplicaInfo;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Checks whether servers of either kind can stop now. It asks the servers that would remain themselves, because the leader notices a
+ * crash or restart only after a while, and it needs only requests that every release answers.
+ */
+final class StopProbe {
+    /** The members that a write needs by default. Only a leader that checks stops itself tells the configured number. */
+    private static final int USUAL_MIN_REPLICA_COUNT = 2;
+
+    private static final int OBSTACLES_MAX = 20;
+    private static final long SILENT_MS_MAX = 2_000;
+
+    /** A follower is always a few journal entries behind a busy leader. */
+    private static final long LAG_ENTRIES_MAX = 100;
+
+    private final AdminClient admin;
+
+    /** The replicas that each replica server has listed; empty if it did not answer. */
+    private final Map<HostPort, Map<Gpid, ReplicaInfo>> replicas = new HashMap<>();
+
+    private StopProbe(AdminClient admin) {
+        this.admin = admin;
+    }
+
+    /** Throws {@link ClientException} if the meta leader does not answer or refuses. */
+    static StopSafety check(AdminClient admin, List<HostPort> servers, List<String> racks) {
+        StopProbe probe = new StopProbe(admin);
+        Map<String, String> cluster = admin.clusterInfo();
+        List<HostPort> group = SluiceClient.parseServers(cluster.getOrDefault("meta_servers", ""));
+        List<HostPort> metas =
+                servers.stream().filter(group::contains).distinct().toList();
+        List<HostPort> others =
+                servers.stream().filter(server -> !group.contains(server)).toList();
+        StopSafety nodes = others.isEmpty() && racks.isEmpty()
+                ? new StopSafety(List.of(), 0, List.of())
+                : probe.checkReplicaServers(others, racks);
+        List<String> quorum = metas.isEmpty()
+                ? List.of()
+                : probe.checkQuorum(group, HostPort.parse(cluster.getOrDefault("primary_meta_server", "")), metas);
+        return new StopSafety(
+                Stream.concat(metas.stream(), nodes.servers().stream()).toList(),
+                quorum.size() + nodes.obstacleCount(),
+                Stream.concat(quorum.stream(), nodes.obstacles().stream()).toList());
+    }
+
+    private List<String> checkQuorum(List<HostPort> group, HostPort leader, List<HostPort> stopping) {
+        // The first release lists no members, and cannot change them.
+        Map<?, ?> listed = RemoteReply.of(admin.remoteCommand(leader, "meta.members", List.of()))
+                                .content()
+                        instanceof Map<?, ?> fields
+                ? fields
+                : Map.of();
+        JsonNode status = new ObjectMapper().valueToTree(listed);
+        if (status.path("changing").asBoolean()) {
+            return List.of("a change of the meta group's members is in progress");
+        }
+        List<String> absent = group.stream()
+                .filter(member -> !stopping.contains(member) && !member.equals(leader))
+                .flatMap(member -> findAbsence(member, leader, status).map(why -> member + " " + why).stream())
+                .toList();
+        int remaining = group.size() - stopping.size() - absent.size();
+        int quorum = group.size() / 2 + 1;
+        return remaining >= quorum
+                ? List.of()
+                : List.of("the meta group would lose its quorum of " + quorum + ", with " + remaining + " of "
+                        + group.size() + " members left" + (absent.isEmpty() ? "" : ": " + String.join("; ", absent)));
+    }
+
+    private Optional<String> findAbsence(HostPort member, HostPort leader, JsonNode status) {
+        try {
+            if (!admin.leaderFollowedBy(member).equals(Optional.of(leader))) {
+                return Optional.of("has not rejoined the group");
+            }
+        } catch (ClientException e) {
+            return Optional.of("does not answer (" + e.error() + ")");
+        }
+        JsonNode follower = entryOf(member, status);
+        long lag = entryOf(leader, status).path("index").asLong()
+                - follower.path("index").asLong();
+        if (follower.path("silent_ms").asLong() > SILENT_MS_MAX) {
+            return Optional.of("does not answer the leader");
+        }
+        return lag > LAG_ENTRIES_MAX ? Optional.of("is " + lag + " journal entries behind") : Optional.empty();
+    }
+
+    private static JsonNode entryOf(HostPort member, JsonNode status) {
+        for (JsonNode entry : status.path("members")) {
+            if (entry.path("address").asText().equals(member.toString())) {
+                return entry;
+            }
+        }
+        return MissingNode.getInstance();
+    }
+
+    private StopSafety checkReplicaServers(List<HostPort> servers, List<String> racks) {
+        StopSafety byLeader;
+        try {
+            byLeader = admin.checkStop(servers, racks);
+        } catch (ClientException e) {
+            if (e.error() != ErrorCode.ERR_HANDLER_NOT_FOUND || !racks.isEmpty()) {
+                throw e;
+            }
+            Set<HostPort> known = admin.listNodes().keySet();
+            if (!known.containsAll(servers)) {
+                throw new ShellFailure(
+                        servers + " are not all servers of this cluster: its replica servers are " + known);
+            }
+            return askMembers(servers, USUAL_MIN_REPLICA_COUNT);
+        }
+        StopSafety byMembers = byLeader.isSafe() ? askMembers(byLeader.servers(), 1) : byLeader;
+        // The leader may have removed a member between its answer and the questions to the members.
+        return byMembers.isSafe() ? admin.checkStop(servers, racks) : byMembers;
+    }
+
+    private StopSafety askMembers(List<HostPort> stopping, int minReplicaCount) {
+        List<String> obstacles = new ArrayList<>();
+        for (AppInfo app : admin.listApps(AppStatus.AS_AVAILABLE)) {
+            for (PartitionConfiguration partition :
+                    admin.queryConfig(app.getAppName()).getPartitions()) {
+                findObstacle(partition, stopping, Math.min(minReplicaCount, app.getMaxReplicaCount()))
+                        .ifPresent(why -> obstacles.add("partition " + Wire.gpid(partition.getPid()) + " of app '"
+                                + app.getAppName() + "' " + why));
+            }
+        }
+        return new StopSafety(
+                stopping,
+                obstacles.size(),
+                obstacles.stream().limit(OBSTACLES_MAX).toList());
+    }
+
+    private Optional<String> findObstacle(PartitionConfiguration partition, List<HostPort> stopping, int needed) {
+        List<HostPort> members = new ArrayList<>(Wire.hostPorts(partition.getSecondaries()));
+        Wire.find(partition.getPrimary()).ifPresent(members::add);
+        if (!members.removeAll(stopping)) {
+            return Optional.empty();
+        }
+        if (members.size() < needed) {
+            return Optional.of(
+                    "would refuse writes: they need " + needed + " members, and only " + members + " would remain");
+        }
+        return members.stream()
+                .filter(member -> !isServing(member, partition))
+                .findFirst()
+                .map(member -> "has the member " + member + ", which does not answer or is not serving it");
+    }
+
+    private boolean isServing(HostPort member, PartitionConfiguration partition) {
+        ReplicaInfo replica =
+                replicas.computeIfAbsent(member, this::listReplicas).get(Wire.gpid(partition.getPid()));
+        return replica != null
+                && replica.getBallot() == partition.getBallot()
+                && (replica.getStatus() == PartitionStatus.PS_PRIMARY
+                        || replica.getStatus() == PartitionStatus.PS_SECONDARY);
+    }
+
+    private Map<Gpid, ReplicaInfo> listReplicas(HostPort server) {
+        Map<Gpid, ReplicaInfo> listed = new HashMap<>();
+        try {
+            admin.replicaInfo(server).forEach(replica -> listed.put(Wire.gpid(replica.getPid()), replica));
+        } catch (ClientException e) {
+            // Any other failure makes the server's partitions obstacles.
+            if (e.error() == ErrorCode.ERR_ACL_DENY) {
+                throw e;
+            }
+        }
+        return listed;
+    }
+}
