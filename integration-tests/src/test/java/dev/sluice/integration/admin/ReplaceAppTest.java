@@ -72,6 +72,12 @@ final class ReplaceAppTest {
                 isReading.set(false);
             }
             reader.join();
+
+            // A renamed app keeps answering.
+            shell(0, "rename users users_damaged; restore_app users --from " + backups + " --watch");
+            await().untilAsserted(() -> assertThat(users.batchGet(KEYS).join())
+                    .allSatisfy(
+                            row -> assertThat(row.orElseThrow()).asString(UTF_8).isEqualTo("users")));
         }
     }
 

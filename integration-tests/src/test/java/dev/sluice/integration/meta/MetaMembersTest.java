@@ -20,6 +20,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,11 +83,18 @@ final class MetaMembersTest {
         HostPort old = leader();
         HostPort next = layout.metaServers().get(3);
 
-        processes.startMetaServer(3);
-        assertThat(shell("meta_member_replace " + old + " " + next))
-                .contains(next + " is in the meta group", old + " is not in the meta group");
-        assertThat(processes.awaitMetaServerExit(layout.metaServers().indexOf(old), PATIENCE))
-                .isEqualTo(REMOVED);
+        try (SluiceClient idle =
+                SluiceClient.connect(List.of(old), ClientOptions.DEFAULTS.withAdminTimeoutMs(30_000))) {
+            int appId = idle.admin().app(APP).getAppId();
+            processes.startMetaServer(3);
+            assertThat(shell("meta_member_replace " + old + " " + next))
+                    .contains(next + " is in the meta group", old + " is not in the meta group");
+            assertThat(processes.awaitMetaServerExit(layout.metaServers().indexOf(old), PATIENCE))
+                    .isEqualTo(REMOVED);
+            assertThat(idle.table(APP).appId().join())
+                    .as("through a client of the removed server")
+                    .isEqualTo(appId);
+        }
 
         HostPort wiped = layout.metaServers().stream()
                 .filter(server -> !server.equals(old) && !server.equals(leader()))

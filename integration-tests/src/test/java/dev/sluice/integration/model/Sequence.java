@@ -19,6 +19,7 @@ import dev.sluice.client.ScanOptions;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.integration.BatchReads;
+import dev.sluice.integration.ReadComparison;
 import dev.sluice.integration.model.AppModel.Contents;
 import dev.sluice.integration.model.SequenceCluster.ShellResult;
 import dev.sluice.replica.engine.testing.NewerDataOracle;
@@ -481,6 +482,7 @@ final class Sequence {
             assertThat(digests.faults(SequenceCluster.REPLICAS)).isEmpty();
             assertThat(digests.rows()).isEqualTo(found.size());
         });
+        ReadComparison.assertReads(cluster.readersTable(app), model.rows());
         assertThat(admin.loadHistory(app))
                 .as("load history")
                 .extracting(LoadHistoryEntry::status)

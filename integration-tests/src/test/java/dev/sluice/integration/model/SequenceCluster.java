@@ -60,6 +60,8 @@ final class SequenceCluster implements AutoCloseable {
     private final Path directory;
     private final Onebox onebox;
     private final SluiceClient client;
+    /** Only reads, so it learns of every change from the cluster. */
+    private final SluiceClient reader;
 
     record ShellResult(int code, String output) {}
 
@@ -71,6 +73,7 @@ final class SequenceCluster implements AutoCloseable {
         client = SluiceClient.connect(
                 layout.metaServers(),
                 ClientOptions.DEFAULTS.withTimeoutMs(30_000).withAdminTimeoutMs(30_000));
+        reader = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withTimeoutMs(30_000));
         // Also waits for the newest format, which checkpoints need.
         SharedCluster.makeHealthy(onebox, client);
     }
@@ -81,6 +84,10 @@ final class SequenceCluster implements AutoCloseable {
 
     Table table(String app) {
         return client.table(app);
+    }
+
+    Table readersTable(String app) {
+        return reader.table(app);
     }
 
     List<HostPort> servers() {
@@ -209,6 +216,7 @@ final class SequenceCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        reader.close();
         client.close();
         onebox.close();
     }

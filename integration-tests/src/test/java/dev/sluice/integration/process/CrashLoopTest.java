@@ -145,7 +145,7 @@ final class CrashLoopTest {
         } else if (standsStill || random.nextInt(4) == 0) {
             HostPort server = cluster.layout().replicaServers().get(index);
             long pid = processes.replicaServerPid(index);
-            signal("-STOP", pid);
+            ProcessCluster.signal("-STOP", pid);
             try {
                 await().atMost(PATIENCE)
                         .pollInterval(POLL)
@@ -154,7 +154,7 @@ final class CrashLoopTest {
                 // Wait for writes after the failover, so that any read this server still serves would be stale.
                 awaitWrites(acknowledged.size());
             } finally {
-                signal("-CONT", pid);
+                ProcessCluster.signal("-CONT", pid);
             }
         } else {
             processes.killReplicaServer(index);
@@ -164,12 +164,6 @@ final class CrashLoopTest {
 
     private void awaitWrites(int before) {
         await().atMost(PATIENCE).pollInterval(POLL).until(() -> acknowledged.size() >= before + WRITES_PER_ROUND);
-    }
-
-    private static void signal(String name, long pid) throws IOException, InterruptedException {
-        Process kill =
-                new ProcessBuilder("kill", name, Long.toString(pid)).inheritIO().start();
-        assertThat(kill.waitFor()).as("kill %s %d", name, pid).isZero();
     }
 
     private void remember(String key, String name, Operation.Kind kind, long begunAt, boolean done) {

@@ -189,6 +189,12 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
+    static void signal(String name, long pid) throws IOException, InterruptedException {
+        Process kill =
+                new ProcessBuilder("kill", name, Long.toString(pid)).inheritIO().start();
+        assertThat(kill.waitFor()).as("kill %s %d", name, pid).isZero();
+    }
+
     static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
     }

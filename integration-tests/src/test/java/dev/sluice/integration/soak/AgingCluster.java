@@ -51,6 +51,7 @@ final class AgingCluster implements AutoCloseable {
     private final List<Server> replicaServers = new ArrayList<>();
     private final Server spare;
     private final SluiceClient client;
+    private final SluiceClient reader;
 
     /** Starts no server yet. */
     AgingCluster(Path directory) throws IOException, InterruptedException {
@@ -67,6 +68,7 @@ final class AgingCluster implements AutoCloseable {
         }
         spare = replicaServers.remove(SERVERS);
         this.client = SluiceClient.connect(group, CLIENT);
+        this.reader = SluiceClient.connect(group.subList(0, 1), CLIENT);
     }
 
     private void add(
@@ -170,6 +172,11 @@ final class AgingCluster implements AutoCloseable {
         return client;
     }
 
+    /** A client that is given one meta server and only reads, so it learns of every change from the cluster. */
+    SluiceClient reader() {
+        return reader;
+    }
+
     AdminClient admin() {
         return client.admin();
     }
@@ -186,6 +193,7 @@ final class AgingCluster implements AutoCloseable {
             spare.kill();
             kill();
         } finally {
+            reader.close();
             client.close();
         }
     }

@@ -19,6 +19,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.integration.BatchReads;
+import dev.sluice.integration.ReadComparison;
 import dev.sluice.replica.engine.testing.NewerDataOracle;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -171,6 +172,9 @@ final class ModeledApp {
             assertThat(digests.faults(AgingCluster.SERVERS)).isEmpty();
             assertThat(digests.rows()).isEqualTo(expected.size());
         });
+        Map<String, String> texts = new TreeMap<>();
+        expected.forEach((key, value) -> texts.put(key, value.text()));
+        ReadComparison.assertReads(cluster.reader().table(name()), texts);
     }
 
     void assertRows(Table table, Map<String, Value> expected) {

@@ -1,0 +1,53 @@
+package dev.sluice.integration;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.client.Cell;
+import dev.sluice.client.MultiGetQuery;
+import dev.sluice.client.RowKey;
+import dev.sluice.client.ScanOptions;
+import dev.sluice.client.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Compares each kind of read of a table with a map from hash keys to values. All sort keys are empty. */
+public final class ReadComparison {
+    private static final byte[] SORT_KEY = new byte[0];
+    private static final int SINGLE_READS_MAX = 4;
+
+    private ReadComparison() {}
+
+    public static void assertReads(Table table, Map<String, String> expected) {
+        List<String> keys = new ArrayList<>(List.of("never written"));
+        keys.addAll(expected.keySet());
+        List<Optional<byte[]>> batch = table.batchGet(keys.stream()
+                        .map(key -> new RowKey(key.getBytes(UTF_8), SORT_KEY))
+                        .toList())
+                .join();
+        for (int i = 0; i < keys.size(); i++) {
+            String key = keys.get(i);
+            Optional<String> value = Optional.ofNullable(expected.get(key));
+            assertThat(batch.get(i).map(ReadComparison::text))
+                    .as("batchGet of %s", key)
+                    .isEqualTo(value);
+            if (i < SINGLE_READS_MAX) {
+                assertThat(table.get(key.getBytes(UTF_8), SORT_KEY).join().map(ReadComparison::text))
+                        .as("get of %s", key)
+                        .isEqualTo(value);
+                List<Cell> cells = table.multiGetAll(key.getBytes(UTF_8), MultiGetQuery.all())
+                        .join();
+                assertThat(cells.stream().map(cell -> text(cell.value())).toList())
+                        .as("multiGetAll of %s", key)
+                        .isEqualTo(value.stream().toList());
+            }
+        }
+        assertThat(table.count(ScanOptions.all()).join()).as("count").isEqualTo(expected.size());
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, UTF_8);
+    }
+}
