@@ -195,6 +195,10 @@ public final class MetaServer implements AutoCloseable {
         MetaMetrics.register(
                 metrics, loop, owner, wired.registry(), wired.partitionAdmin(), wired.restart(), wired.ages());
         metrics.gauge(
+                "journal_disk_stalled_ms",
+                "How long the journal's disk has completed no pending write; 0 below 2 s.",
+                raft::diskStalledMs);
+        metrics.gauge(
                 "damaged_checkpoints",
                 "App checkpoints that this leader found corrupt and that still exist.",
                 wired.retention()::damagedCount);

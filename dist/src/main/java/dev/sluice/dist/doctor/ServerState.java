@@ -19,6 +19,7 @@ import java.util.OptionalLong;
  * @param replicas the number of replicas it hosts; 0 for a meta server
  * @param replicasMax the number of replicas that its open file limit allows; 0 for a meta server
  * @param certificateSecondsLeft the time until its TLS certificate expires; empty without TLS
+ * @param journalStalledMs how long the disk of a meta server has completed no write; 0 if it works
  */
 record ServerState(
         String release,
@@ -26,8 +27,10 @@ record ServerState(
         long aheadOfLeaderMs,
         long replicas,
         long replicasMax,
-        OptionalLong certificateSecondsLeft) {
+        OptionalLong certificateSecondsLeft,
+        long journalStalledMs) {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String JOURNAL_STALLED = "journal_disk_stalled_ms";
 
     /** Asks the server. Throws {@link dev.sluice.client.ClientException} if it does not answer. */
     static ServerState query(AdminClient admin, HostPort server) {
@@ -38,7 +41,12 @@ record ServerState(
                 admin.remoteCommand(
                         server,
                         "perf-counters",
-                        List.of("total_replicas", "replicas_max", "clock_offset_ms", TlsMetrics.EXPIRY)));
+                        List.of(
+                                "total_replicas",
+                                "replicas_max",
+                                "clock_offset_ms",
+                                TlsMetrics.EXPIRY,
+                                JOURNAL_STALLED)));
         long after = System.currentTimeMillis();
         return new ServerState(
                 info.path("version").asText() + ", commit "
@@ -47,7 +55,8 @@ record ServerState(
                 metric(meters, "clock_offset_ms"),
                 metric(meters, "total_replicas"),
                 metric(meters, "replicas_max"),
-                findMetric(meters, TlsMetrics.EXPIRY));
+                findMetric(meters, TlsMetrics.EXPIRY),
+                metric(meters, JOURNAL_STALLED));
     }
 
     /**

@@ -129,9 +129,10 @@ public final class GroupMembership {
         opened = new Opened(server, self, followers);
     }
 
-    /** False before the first start, and after the disk was lost. */
+    /** False before the first start, and after the disk was lost. Does not access the disk, which may hang, once the journal is open. */
     public boolean hasJournal() {
-        return MemberId.exists(options.directory())
+        return opened != null
+                || MemberId.exists(options.directory())
                 || Files.exists(options.directory().resolve(group.getUuid().toString()));
     }
 

@@ -53,6 +53,7 @@ public final class RatisJournal implements Journal {
     private final GroupMembership members;
     private final LeaderLease lease;
     private final Followers followers;
+    private final JournalDiskWatch disk;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong nextCallId = new AtomicLong(1);
     private final ScheduledExecutorService watch;
@@ -70,6 +71,7 @@ public final class RatisJournal implements Journal {
         this.members = new GroupMembership(options);
         this.lease = new LeaderLease(members::majorities, options.leaseMs());
         this.followers = new Followers(lease);
+        this.disk = new JournalDiskWatch(options, members::handOverTo);
         this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "sluice-meta-lease-" + options.self());
             thread.setDaemon(true);
@@ -104,7 +106,7 @@ public final class RatisJournal implements Journal {
             throw new UncheckedIOException("the journal in " + options.directory() + " cannot be started", e);
         }
         long everyMs = Math.max(10, options.leaseMs() / RENEWALS_PER_LEASE);
-        var unused = watch.scheduleWithFixedDelay(() -> watch(heard), 0, everyMs, TimeUnit.MILLISECONDS);
+        var unused = watch.scheduleWithFixedDelay(() -> watch(heard, everyMs), 0, everyMs, TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -144,6 +146,11 @@ public final class RatisJournal implements Journal {
     public Optional<HostPort> findLeader() {
         JournalStateMachine machine = stateMachine;
         return machine == null ? Optional.empty() : machine.findLeaderId().flatMap(members::findClients);
+    }
+
+    /** How long the journal's disk has been stalled; 0 if it works. */
+    public long diskStalledMs() {
+        return disk.stalledMs();
     }
 
     public GroupMembership members() {
@@ -199,14 +206,23 @@ public final class RatisJournal implements Journal {
         }
     }
 
-    private void watch(JournalListener listener) {
+    private void watch(JournalListener listener, long everyMs) {
         try {
             followers.triggerHeartbeats();
             followers.checkJoinsSilentFor(options.joinSilentMsMax());
             requireOpen();
+            checkDisk(everyMs);
         } catch (IOException | RuntimeException | Error e) {
             watch.shutdown();
             listener.onFailed(e);
+        }
+    }
+
+    private void checkDisk(long everyMs) throws IOException {
+        RaftServer running = server;
+        if (running != null) {
+            RaftLog log = running.getDivision(members.group()).getRaftLog();
+            disk.check(everyMs, log.getNextIndex() - 1, log.getFlushIndex(), members.all());
         }
     }
 

@@ -1,0 +1,111 @@
+package dev.sluice.integration.meta;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.common.HostPort;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.OneboxProcesses;
+import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.integration.process.Doctor;
+import dev.sluice.integration.process.FastStartupJvmOptions;
+import dev.sluice.integration.process.FaultyDisks;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Hangs the disks of real meta servers. */
+@Tag("long")
+final class HungMetaDiskTest {
+    private static final String APP = "orders";
+    private static final String ENV = "business.info";
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @TempDir
+    private Path directory;
+
+    private OneboxLayout layout;
+
+    @BeforeEach
+    void choosePorts() throws Exception {
+        layout = OneboxLayout.onFreePorts(directory.toRealPath().resolve("cluster"), 3, 1);
+    }
+
+    @Test
+    void anotherServerReplacesALeaderWithAHungDiskAndAHungFollowerHarmsNothing() throws Exception {
+        FaultyDisks disks = new FaultyDisks(directory);
+        try (OneboxProcesses processes = OneboxProcesses.start(
+                        layout, FastStartupJvmOptions.withClassArchive(), index -> disks.commandPrefix());
+                SluiceClient client =
+                        SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withTimeoutMs(30_000))) {
+            try {
+                AdminClient admin = client.admin();
+                Readiness.await(client, 1, 2 * (int) PATIENCE.toMillis());
+                admin.createApp(APP, 1, 1, Map.of(), false);
+
+                int first = leader(admin);
+                disks.hang(dataOf(first));
+                changeAndWrite(client, "leader hangs");
+                int second = leader(admin);
+                assertThat(second).isNotEqualTo(first);
+                awaitNamed(admin, first);
+
+                disks.healAll();
+                await().atMost(PATIENCE).until(() -> logOf(first).contains("completes writes again"));
+                // From here on, every change needs the former leader.
+                int follower = 3 - first - second;
+                disks.hang(dataOf(follower));
+                changeAndWrite(client, "follower hangs");
+                awaitNamed(admin, follower);
+                changeAndWrite(client, "follower still hangs");
+                assertThat(logOf(follower)).doesNotContain("Transferring the leadership");
+                processes.requireAllRunning();
+            } finally {
+                disks.healAll();
+            }
+        }
+    }
+
+    private static void changeAndWrite(SluiceClient client, String text) {
+        await().atMost(PATIENCE).ignoreException(ClientException.class).untilAsserted(() -> {
+            client.admin().setAppEnvs(APP, Map.of(ENV, text));
+            assertThat(client.admin().app(APP).getEnvs()).containsEntry(ENV, text);
+        });
+        client.table(APP).put(text.getBytes(UTF_8), new byte[0], new byte[1]).join();
+    }
+
+    private void awaitNamed(AdminClient admin, int index) {
+        // The other members poll this command, so it must not block a thread.
+        assertThat(admin.remoteCommand(layout.metaServers().get(index), "meta.members", List.of()))
+                .contains("members");
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            assertThat(logOf(index)).contains(dataOf(index).resolve("journal") + " is hung or slow");
+            assertThat(Doctor.run(layout.metaServers()))
+                    .containsPattern("journal disk of " + layout.metaServers().get(index) + ".*no write");
+        });
+    }
+
+    private int leader(AdminClient admin) {
+        return layout.metaServers()
+                .indexOf(HostPort.parse(admin.clusterInfo().getOrDefault("primary_meta_server", "")));
+    }
+
+    private Path dataOf(int index) {
+        return layout.directory().resolve("meta-" + (index + 1));
+    }
+
+    private String logOf(int index) throws Exception {
+        return Files.readString(layout.directory().resolve("meta-" + (index + 1) + ".log"));
+    }
+}
