@@ -762,6 +762,7 @@ struct DiskInfo {
     4: i64 diskAvailableMb;
     5: map<i32, set<base.WireGpid>> holdingPrimaryReplicas = {};
     6: map<i32, set<base.WireGpid>> holdingSecondaryReplicas = {};
+    100: optional string trouble;    // Sluice extension: why the directory cannot be used; a second sentence gives the remedy
 }
 
 struct QueryDiskInfoResponse {

@@ -4,6 +4,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaServer;
+import dev.sluice.replica.disk.MountPoints;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
@@ -21,7 +22,7 @@ final class ReplicaServerCommand extends ServerCommand {
 
     @Override
     Running start(Config config) throws IOException {
-        ReplicaServer server = new ReplicaServer(config);
+        ReplicaServer server = new ReplicaServer(config, MountPoints.ofUser());
         server.start();
         return new Running(server::leave, new CompletableFuture<>());
     }

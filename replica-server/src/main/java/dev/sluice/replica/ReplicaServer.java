@@ -51,17 +51,20 @@ import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.FileDescriptorBudget;
+import dev.sluice.replica.disk.MountPoints;
 import dev.sluice.replica.engine.EngineMemory;
 import dev.sluice.replica.engine.EngineOptions;
 import dev.sluice.replica.engine.RocksEngineFactory;
 import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
+import dev.sluice.replica.node.MissingDisks;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -94,6 +97,7 @@ public final class ReplicaServer implements AutoCloseable {
 
     private final Config config;
     private final FileSystem files;
+    private final MountPoints mounts;
     private final SystemClock clock = new SystemClock();
     /** The resources to close, most recently opened first. */
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -109,9 +113,19 @@ public final class ReplicaServer implements AutoCloseable {
         this(config, new LocalFileSystem());
     }
 
+    /** Creates a server that refuses a data directory whose mount point has lost its disk. */
+    public ReplicaServer(Config config, MountPoints mounts) {
+        this(config, new LocalFileSystem(), mounts);
+    }
+
     /** Creates a server on the given file system. Its engines still use the local one. */
     ReplicaServer(Config config, FileSystem files) {
+        this(config, files, MountPoints.NONE);
+    }
+
+    private ReplicaServer(Config config, FileSystem files, MountPoints mounts) {
         this.config = config;
+        this.mounts = mounts;
         this.files = files;
         this.own = ReplicaAddresses.of(config, HostNames.SYSTEM);
         this.address = new HostPort(own.ip(), port());
@@ -143,10 +157,17 @@ public final class ReplicaServer implements AutoCloseable {
         LOG.info("Replica server {} is starting with data directories {}", address, wanted);
         FileDescriptorBudget openFiles = FileDescriptorBudget.ofProcess();
         LOG.info("{}", openFiles);
-        DataDirectories disks =
-                DataDirectories.open(files, wanted, config.get(ReplicaOptions.DISK_AVAILABLE_PERCENT_MIN), openFiles);
+        DataDirectories disks = DataDirectories.open(
+                files,
+                wanted,
+                config.get(ReplicaOptions.DISK_AVAILABLE_PERCENT_MIN),
+                openFiles,
+                MissingDisks.find(files, wanted, mounts));
+        List<Path> usable = disks.usable().stream().map(DataDirectory::path).toList();
+        mounts.remember(files, usable);
         NodeIdentity identity = NodeIdentity.startIncarnation(
-                files, disks.usable().stream().map(DataDirectory::path).toList(), clock.wallMs());
+                files, usable, wanted.stream().map(DataDirectory::path).toList(), clock.wallMs());
+        disks.verifyDisksWith(identity::requireSameDisk);
         Supplier<ServerIdentity> serverIdentity =
                 () -> new ServerIdentity(identity.clusterId(), address, identity.incarnation(), identity.format());
         RpcIo io = closeOnShutdown(RpcIo.start("replica-io-" + address.port(), 2));

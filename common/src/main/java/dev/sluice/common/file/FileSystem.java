@@ -61,6 +61,18 @@ public interface FileSystem {
     /** True if both paths refer to the same file. */
     boolean isSameFile(Path one, Path other) throws IOException;
 
+    /** Describes a file or directory that exists. Symbolic links are followed. */
+    Stat stat(Path path) throws IOException;
+
+    /**
+     * The attributes of a file.
+     *
+     * @param device identifies its file system
+     * @param inode identifies it within that file system; hard links share it
+     * @param modified changes when its content changes, at the resolution of the file system's clock
+     */
+    record Stat(long device, long inode, long size, long modified) {}
+
     /** An open file. Threads may access different positions concurrently. */
     interface File extends AutoCloseable {
         /** Writes all that remains in the buffer at the position. */

@@ -162,6 +162,13 @@ final class ClusterChecks {
                         "synchronize both with NTP ('timedatectl set-ntp true'): while they differ by more than "
                                 + ClockTolerance.MS / 1000 + " s, this server deletes no expired data"));
             }
+            if (state.journalStalledMs() > 0) {
+                findings.add(Finding.problem(
+                        "journal disk of " + server,
+                        "hung or slow: it has completed no write for " + state.journalStalledMs() / 1000 + " s",
+                        "repair or replace the disk of that meta server's data_dir; until then it does not count for"
+                                + " the quorum"));
+            }
             if (state.replicasMax() > 0 && state.replicas() >= state.replicasMax()) {
                 findings.add(Finding.problem(
                         "replicas of " + server,
@@ -183,8 +190,13 @@ final class ClusterChecks {
             String about = server + " " + disk.getFullDir();
             // The server reports 1 MB if it cannot determine the capacity.
             if (disk.getDiskCapacityMb() <= 1) {
-                findings.add(
-                        Finding.problem(about, "cannot be used", "repair or replace the disk, and restart the server"));
+                String[] causeAndRemedy = (disk.isSetTrouble() ? ": " + disk.getTrouble() : "").split("\\. ", 2);
+                findings.add(Finding.problem(
+                        about,
+                        "cannot be used" + causeAndRemedy[0],
+                        causeAndRemedy.length > 1
+                                ? causeAndRemedy[1]
+                                : "repair or replace the disk, and restart the server"));
             } else {
                 findings.add(DirectoryCheck.space(
                         about,

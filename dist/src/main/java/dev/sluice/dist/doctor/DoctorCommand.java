@@ -8,11 +8,14 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.config.Addresses;
 import dev.sluice.common.config.Config;
+import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.FileDescriptorBudget;
+import dev.sluice.replica.disk.MountPoints;
 import dev.sluice.replica.engine.EngineMemory;
+import dev.sluice.replica.node.MissingDisks;
 import dev.sluice.shell.cli.TlsArguments;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -154,7 +157,16 @@ public final class DoctorCommand implements Callable<Integer> {
                 "[apps.replica] ports",
                 local.listeningOn(port),
                 listening -> isRunning(client, local.connectingTo(port))));
-        for (DataDirectory directory : DataDirectory.parse(config.get(ReplicaOptions.DATA_DIRS))) {
+        List<DataDirectory> directories = DataDirectory.parse(config.get(ReplicaOptions.DATA_DIRS));
+        Map<DataDirectory, String> missing =
+                MissingDisks.find(new LocalFileSystem(), directories, MountPoints.ofUser());
+        for (DataDirectory directory : directories) {
+            String refusal = missing.get(directory);
+            if (refusal != null) {
+                findings.add(Finding.problem(
+                        "[replication] data_dirs " + directory.path(), "the server refuses this directory", refusal));
+                continue;
+            }
             findings.addAll(DirectoryCheck.of(
                     "[replication] data_dirs",
                     directory.path(),

@@ -62,7 +62,8 @@ public final class DiskInfoHandler {
                     .setDiskCapacityMb(Math.max(1, disk.capacityBytes() / BYTES_PER_MB))
                     .setDiskAvailableMb(disk.availableBytes() / BYTES_PER_MB)
                     .setHoldingPrimaryReplicas(replicasByApp(disk, shown, RoleName.PRIMARY))
-                    .setHoldingSecondaryReplicas(replicasByApp(disk, shown, RoleName.SECONDARY));
+                    .setHoldingSecondaryReplicas(replicasByApp(disk, shown, RoleName.SECONDARY))
+                    .setTrouble(disk.trouble());
             capacityMb += info.getDiskCapacityMb();
             availableMb += info.getDiskAvailableMb();
             infos.add(info);

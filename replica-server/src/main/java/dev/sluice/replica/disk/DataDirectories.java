@@ -37,6 +37,13 @@ public final class DataDirectories {
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
+    private volatile DiskCheck sameDisk = directory -> {};
+
+    /** Throws if a directory no longer leads to its disk. */
+    public interface DiskCheck {
+        void require(Path directory) throws IOException;
+    }
+
     private DataDirectories(
             FileSystem files, int availablePercentMin, FileDescriptorBudget openFiles, List<DataDirectory> usable) {
         this.files = files;
@@ -48,7 +55,7 @@ public final class DataDirectories {
     /** Opens the directories without a limit on open files. */
     public static DataDirectories open(FileSystem files, List<DataDirectory> wanted, int availablePercentMin)
             throws IOException {
-        return open(files, wanted, availablePercentMin, FileDescriptorBudget.unlimited());
+        return open(files, wanted, availablePercentMin, FileDescriptorBudget.unlimited(), Map.of());
     }
 
     /**
@@ -56,14 +63,25 @@ public final class DataDirectories {
      *
      * @param availablePercentMin a disk with less free space accepts no new replicas and no client writes
      * @param openFiles limits the number of replicas on the node
+     * @param refused the directories to leave untouched, each with the reason
      */
     public static DataDirectories open(
-            FileSystem files, List<DataDirectory> wanted, int availablePercentMin, FileDescriptorBudget openFiles)
+            FileSystem files,
+            List<DataDirectory> wanted,
+            int availablePercentMin,
+            FileDescriptorBudget openFiles,
+            Map<DataDirectory, String> refused)
             throws IOException {
         List<DataDirectory> usable = new ArrayList<>();
         DataDirectories opened = new DataDirectories(files, availablePercentMin, openFiles, usable);
         IOException last = null;
         for (DataDirectory directory : wanted) {
+            String reason = refused.get(directory);
+            if (reason != null) {
+                LOG.error("Data directory {} is refused: {}", directory, reason);
+                opened.statuses.put(directory, new DiskStatus(directory, 0, 0, "refused at startup: " + reason));
+                continue;
+            }
             try {
                 createDirectory(files, directory.path());
                 opened.probe(directory);
@@ -80,7 +98,9 @@ public final class DataDirectories {
             }
         }
         if (usable.isEmpty()) {
-            throw new IOException("none of the data directories " + wanted + " can be used", last);
+            StringBuilder message = new StringBuilder("none of the data directories " + wanted + " can be used");
+            refused.forEach((directory, reason) -> message.append("; " + directory + " is refused: " + reason));
+            throw new IOException(message.toString(), last);
         }
         return opened;
     }
@@ -98,6 +118,16 @@ public final class DataDirectories {
                 files.syncDirectory(parent);
             }
         }
+    }
+
+    /** Sets the check that keeps writes away from the empty mount point of a disk that was unmounted at run time. */
+    public void verifyDisksWith(DiskCheck check) {
+        sameDisk = check;
+    }
+
+    /** Throws if the path's data directory no longer leads to its disk. Blocks. */
+    public void requireMounted(Path path) throws IOException {
+        sameDisk.require(of(path).path());
     }
 
     /** The directories that were usable at startup. */
@@ -192,7 +222,12 @@ public final class DataDirectories {
     public DiskSpaceReservations reservations(Path path) {
         DataDirectory directory = of(path);
         return ledgers.computeIfAbsent(
-                directory, each -> new DiskSpaceReservations(each.toString(), () -> files.usableBytes(each.path())));
+                directory, each -> new DiskSpaceReservations(each.toString(), () -> usableBytes(each)));
+    }
+
+    private long usableBytes(DataDirectory directory) throws IOException {
+        requireMounted(directory.path());
+        return files.usableBytes(directory.path());
     }
 
     /** The space on the directory's disk that caches give up on demand. */
@@ -237,6 +272,7 @@ public final class DataDirectories {
         String trouble = status(directory).trouble();
         if (trouble != null) {
             try {
+                requireMounted(directory.path());
                 probe(directory);
                 trouble = null;
                 LOG.info("Data directory {} is writable again", directory);
@@ -277,12 +313,11 @@ public final class DataDirectories {
         DiskHeadroom headroom = headroom(directory);
         long appendedBefore = headroom.startMeasurement();
         try {
-            measured = new DiskStatus(
-                    directory, files.totalBytes(directory.path()), files.usableBytes(directory.path()), trouble);
+            measured = new DiskStatus(directory, files.totalBytes(directory.path()), usableBytes(directory), trouble);
         } catch (IOException e) {
             // Log only once, because this runs every second.
             if (status(directory).trouble() == null) {
-                LOG.error("{}: cannot determine the disk's capacity and free space", directory, e);
+                LOG.error("Data directory {} has failed: cannot determine its free space", directory, e);
             }
             measured = new DiskStatus(directory, 0, 0, trouble == null ? "cannot determine free space: " + e : trouble);
         }

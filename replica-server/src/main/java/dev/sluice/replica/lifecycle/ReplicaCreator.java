@@ -113,6 +113,7 @@ final class ReplicaCreator {
         services.storage().maintenance(directory.path()).execute(() -> {
             boolean isNew = damage == null && !services.storage().files().exists(directory.path());
             try {
+                services.storage().disks().requireMounted(directory.path());
                 if (damage != null) {
                     clearDirectory(damage, directory.path());
                 }

@@ -2,7 +2,6 @@ package dev.sluice.replica.node;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NewerFormatException;
@@ -15,9 +14,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -35,12 +36,18 @@ public final class NodeIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FILE = "node.json";
+    private static final int PATHS_SINCE = 8;
 
     private final FileSystem files;
     /** The id of each directory, which stays with the disk wherever it is mounted. */
     private final Map<Path, String> directories;
 
-    private final Set<String> everKnown;
+    /** The ids of all directories, including missing ones whose replacement nobody has confirmed. */
+    private final Set<String> known;
+    /** Where those directories are expected. */
+    private final Set<String> usedPaths;
+
+    private final Map<Path, FileSystem.Stat> atStartup = new HashMap<>();
     private final long incarnation;
     private volatile String clusterId;
     private volatile int format;
@@ -48,35 +55,46 @@ public final class NodeIdentity {
     private NodeIdentity(
             FileSystem files,
             Map<Path, String> directories,
-            Set<String> everKnown,
+            Set<String> known,
+            Set<String> usedPaths,
             String clusterId,
             long incarnation,
             int format) {
         this.files = files;
         this.directories = directories;
-        this.everKnown = everKnown;
+        this.known = known;
+        this.usedPaths = usedPaths;
         this.clusterId = clusterId;
         this.incarnation = incarnation;
         this.format = format;
     }
 
+    /** Starts an incarnation for which all configured directories are usable. */
+    public static NodeIdentity startIncarnation(FileSystem files, List<Path> paths, long wallMs) throws IOException {
+        return startIncarnation(files, paths, paths, wallMs);
+    }
+
     /**
      * Reads the identity and starts a new incarnation: the last one plus 1, or the wall-clock time if that is higher. Throws without
      * writing anything if the directories belong to different clusters.
+     *
+     * @param paths the usable ones of the {@code configured} directories
      */
-    public static NodeIdentity startIncarnation(FileSystem files, List<Path> paths, long wallMs) throws IOException {
+    public static NodeIdentity startIncarnation(FileSystem files, List<Path> paths, List<Path> configured, long wallMs)
+            throws IOException {
         String clusterId = "";
         Path clusterFoundIn = null;
         long last = 0;
         int format = FormatVersions.FIRST;
         Map<Path, String> directories = new LinkedHashMap<>();
         Set<String> known = new TreeSet<>();
+        Set<String> usedPaths = new TreeSet<>();
         List<Path> damaged = new ArrayList<>();
         List<String> clustersOfReplicas = new ArrayList<>();
         for (Path path : paths) {
             files.createDirectories(path);
             String name = "";
-            JsonNode json = readIfIntact(files, path.resolve(FILE));
+            JsonNode json = readIfIntact(files, path);
             if (json == null) {
                 List<String> clusters = clustersOfReplicas(files, path);
                 clustersOfReplicas.addAll(clusters);
@@ -97,6 +115,7 @@ public final class NodeIdentity {
                 format = Math.max(format, json.path("format_version").asInt());
                 name = json.path("directory").asText();
                 json.path("directories").forEach(each -> known.add(each.asText()));
+                json.path("paths").forEach(each -> usedPaths.add(each.asText()));
             }
             directories.put(path, name);
         }
@@ -105,23 +124,77 @@ public final class NodeIdentity {
         }
         restoreNames(damaged, directories, known);
         long incarnation = Math.max(last + 1, wallMs);
+        NodeIdentity identity = new NodeIdentity(files, directories, known, usedPaths, clusterId, incarnation, format);
         int number = 0;
         for (Map.Entry<Path, String> each : directories.entrySet()) {
             number++;
             if (each.getValue().isEmpty()) {
                 each.setValue(incarnation + "-" + number);
+                known.add(each.getValue());
+                // Before any other file lists it: after a crash, it would count as a missing disk.
+                identity.write(each.getKey(), clusterId, format);
             }
         }
         known.addAll(directories.values());
-        NodeIdentity identity = new NodeIdentity(files, directories, known, clusterId, incarnation, format);
-        if (identity.lacksDirectories()) {
-            LOG.error(
-                    "Previously used data directories {} are not among {}: their replicas are missing from this node",
-                    identity.missingDirectories(),
-                    paths);
-        }
-        identity.write(clusterId, format);
+        identity.settle(configured);
         return identity;
+    }
+
+    /** Writes all files. Forgets the missing disks if an operator has confirmed that, and no configured directory is left out. */
+    private void settle(List<Path> configured) throws IOException {
+        boolean isComplete = directories.size() == configured.size();
+        List<Path> confirmations = directories.keySet().stream()
+                .map(path -> path.resolve(MissingDisks.CONFIRMATION))
+                .filter(file -> isComplete && files.exists(file))
+                .toList();
+        if (!confirmations.isEmpty()) {
+            LOG.info("Forgetting the missing disks {}, as confirmed by {}", missingDirectories(), confirmations);
+            known.retainAll(directories.values());
+        }
+        if (!lacksDirectories()) {
+            usedPaths.clear();
+        } else if (isComplete) {
+            LOG.error(
+                    "Previously used data directories {} are not among {}: their replicas are missing from this node."
+                            + " If they are gone for good, run this before the next start: {}",
+                    missingDirectories(),
+                    configured,
+                    MissingDisks.confirmCommand(configured.get(0)));
+        }
+        configured.forEach(path -> usedPaths.add(path.toString()));
+        for (Path path : directories.keySet()) {
+            write(path, clusterId, format);
+            atStartup.put(path, files.stat(path));
+        }
+        for (Path file : confirmations) {
+            files.delete(file);
+            files.syncDirectory(Objects.requireNonNull(file.getParent()));
+        }
+    }
+
+    /** Throws if the data directory no longer leads to the disk that it had at startup. Blocks. Thread-safe. */
+    public void requireSameDisk(Path directory) throws IOException {
+        if (!isSameDisk(directory)) {
+            throw new IOException("its disk was unmounted, replaced or emptied while the server was running. Mount the"
+                    + " disk again, or restart the server");
+        }
+    }
+
+    private boolean isSameDisk(Path directory) throws IOException {
+        FileSystem.Stat before = Objects.requireNonNull(atStartup.get(directory));
+        FileSystem.Stat now = files.stat(directory);
+        if (now.device() == before.device() && now.inode() == before.inode()) {
+            return !isBlank(files, directory);
+        }
+        // A disk may get another device number when it is mounted again.
+        JsonNode json = readIfIntact(files, directory);
+        return json != null && json.path("directory").asText().equals(directories.get(directory));
+    }
+
+    /** True if the directory has neither an identity nor a replica. */
+    static boolean isBlank(FileSystem files, Path directory) throws IOException {
+        return !files.exists(directory.resolve(FILE))
+                && clustersOfReplicas(files, directory).isEmpty();
     }
 
     /** Empty until the node has joined a cluster. Thread-safe. */
@@ -144,7 +217,7 @@ public final class NodeIdentity {
     }
 
     private Set<String> missingDirectories() {
-        Set<String> lacking = new TreeSet<>(everKnown);
+        Set<String> lacking = new TreeSet<>(known);
         lacking.removeAll(directories.values());
         return lacking;
     }
@@ -171,16 +244,25 @@ public final class NodeIdentity {
     }
 
     private void write(String cluster, int formatVersion) throws IOException {
-        for (Map.Entry<Path, String> each : directories.entrySet()) {
-            ObjectNode json = JSON.createObjectNode()
-                    .put("format_version", formatVersion)
-                    .put("cluster_id", cluster)
-                    .put("incarnation", incarnation)
-                    .put("directory", each.getValue());
-            ArrayNode all = json.putArray("directories");
-            everKnown.forEach(all::add);
-            write(each.getKey(), ChecksummedJson.encode(json));
+        for (Path directory : directories.keySet()) {
+            // Otherwise an empty mount point would pass for the disk.
+            if (isSameDisk(directory)) {
+                write(directory, cluster, formatVersion);
+            }
         }
+    }
+
+    private void write(Path directory, String cluster, int formatVersion) throws IOException {
+        ObjectNode json = JSON.createObjectNode()
+                .put("format_version", formatVersion)
+                .put("cluster_id", cluster)
+                .put("incarnation", incarnation)
+                .put("directory", directories.get(directory));
+        known.forEach(json.putArray("directories")::add);
+        if (formatVersion >= PATHS_SINCE) {
+            usedPaths.forEach(json.putArray("paths")::add);
+        }
+        write(directory, ChecksummedJson.encode(json));
     }
 
     private void write(Path directory, byte[] json) throws IOException {
@@ -195,7 +277,8 @@ public final class NodeIdentity {
     }
 
     /** Null if the file is missing or corrupt: it is then rebuilt from the other data directories and the replicas. */
-    private static @Nullable JsonNode readIfIntact(FileSystem files, Path path) throws IOException {
+    static @Nullable JsonNode readIfIntact(FileSystem files, Path directory) throws IOException {
+        Path path = directory.resolve(FILE);
         if (!files.exists(path)) {
             return null;
         }

@@ -124,8 +124,8 @@ class DataDirectoriesTest {
 
     @Test
     void aNodeTakesNoMoreReplicasThanItMayOpenFilesFor() throws IOException {
-        DataDirectories disks =
-                DataDirectories.open(files, List.of(ONE, TWO), 10, new FileDescriptorBudget(1_024, () -> 500));
+        DataDirectories disks = DataDirectories.open(
+                files, List.of(ONE, TWO), 10, new FileDescriptorBudget(1_024, () -> 500), Map.of());
 
         assertThat(place(disks, Map.of(), Map.of(ONE, 20L, TWO, 26L))).isEqualTo(ONE);
         assertThatThrownBy(() -> place(disks, Map.of(), Map.of(ONE, 21L, TWO, 26L)))

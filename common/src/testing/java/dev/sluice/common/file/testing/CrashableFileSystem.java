@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.WeakHashMap;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ public final class CrashableFileSystem implements FileSystem {
     private long capacityBytes = Long.MAX_VALUE;
     private Fault fault = (operation, path) -> {};
     private int crashes;
+    private final Map<Node, Long> inodes = new WeakHashMap<>();
+    private long lastInode;
 
     /** The operations that a fault can fail. */
     public enum Operation {
@@ -236,6 +239,16 @@ public final class CrashableFileSystem implements FileSystem {
     @Override
     public synchronized boolean isSameFile(Path one, Path other) throws IOException {
         return require(one) == require(other);
+    }
+
+    @Override
+    public synchronized Stat stat(Path path) throws IOException {
+        Node node = require(path);
+        long device = String.valueOf(diskOf(path)).hashCode();
+        long inode = inodes.computeIfAbsent(node, unnumbered -> ++lastInode);
+        return node instanceof Content content
+                ? new Stat(device, inode, content.size(), content.version())
+                : new Stat(device, inode, 0, 0);
     }
 
     /** Returns the root of the separate disk that contains the path; null for the default disk. */

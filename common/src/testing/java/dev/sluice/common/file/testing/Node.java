@@ -36,6 +36,7 @@ sealed interface Node {
     final class Content implements Node {
         private byte[] bytes = new byte[0];
         private int size;
+        private long version;
         private byte[] durable = new byte[0];
         /** Changes since the last sync, oldest first. */
         private final List<Change> changes = new ArrayList<>();
@@ -48,12 +49,19 @@ sealed interface Node {
             return size;
         }
 
+        /** Counts the changes of the content. */
+        long version() {
+            return version;
+        }
+
         void write(int position, byte[] written) {
+            version++;
             changes.add(new Change(position, written));
             put(position, written);
         }
 
         void truncate(int newSize) {
+            version++;
             changes.add(new Change(newSize, null));
             resize(newSize);
         }

@@ -1,0 +1,150 @@
+package dev.sluice.replica.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.MountPoints;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests which data directories a starting node refuses, and when it forgets a disk. */
+class MissingDisksTest {
+    private static final Path ONE = Path.of("/one");
+    private static final Path TWO = Path.of("/two");
+    private static final Path THREE = Path.of("/three");
+    private static final Path AWAY = Path.of("/away");
+
+    private final CrashableFileSystem files = new CrashableFileSystem();
+    private int format = 8;
+    private long wallMs;
+    private boolean lacksDirectories;
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void eitherDiskIsRefusedAtEveryStartUntilItReturns(int version) throws IOException {
+        format = version;
+        assertThat(refusedAtStart(ONE, TWO)).isEmpty();
+        for (Path disk : List.of(ONE, TWO)) {
+            files.rename(disk, AWAY);
+            assertThat(refusedAtStart(ONE, TWO)).containsExactly(disk);
+            assertThat(refusedAtStart(ONE, TWO)).containsExactly(disk);
+            assertThat(files.exists(disk)).isFalse();
+
+            files.rename(AWAY, disk);
+            assertThat(refusedAtStart(ONE, TWO)).isEmpty();
+            assertThat(lacksDirectories).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void aConfirmationForgetsTheDiskAndCountsOnce(int version) throws IOException {
+        format = version;
+        refusedAtStart(ONE, TWO);
+        files.deleteTree(TWO);
+        confirm(TWO);
+        assertThat(refusedAtStart(ONE, TWO)).isEmpty();
+        assertThat(lacksDirectories).isFalse();
+        assertThat(files.list(TWO)).containsExactly("node.json");
+
+        files.deleteTree(TWO);
+        assertThat(refusedAtStart(ONE, TWO)).containsExactly(TWO);
+    }
+
+    @Test
+    void confirmingOneDiskDoesNotConfirmAnother() throws IOException {
+        refusedAtStart(ONE, TWO, THREE);
+        files.deleteTree(TWO);
+        files.rename(THREE, AWAY);
+        confirm(TWO);
+        assertThat(refusedAtStart(ONE, TWO, THREE)).containsExactly(THREE);
+        assertThat(refusedAtStart(ONE, TWO, THREE)).containsExactly(THREE);
+
+        files.rename(AWAY, THREE);
+        assertThat(refusedAtStart(ONE, TWO, THREE)).isEmpty();
+        assertThat(lacksDirectories).isFalse();
+    }
+
+    @Test
+    void swappedAddedRemovedAndAllEmptiedDirectoriesNeedNoConfirmation() throws IOException {
+        refusedAtStart(ONE, TWO);
+        files.rename(ONE, AWAY);
+        files.rename(TWO, ONE);
+        assertThat(refusedAtStart(ONE, TWO)).containsExactly(TWO);
+        files.rename(AWAY, TWO);
+        assertThat(refusedAtStart(ONE, TWO)).isEmpty();
+
+        assertThat(refusedAtStart(ONE, THREE)).isEmpty();
+        assertThat(lacksDirectories).isTrue();
+        confirm(ONE);
+        assertThat(refusedAtStart(ONE, THREE)).isEmpty();
+        assertThat(lacksDirectories).isFalse();
+
+        files.deleteTree(ONE);
+        files.deleteTree(THREE);
+        assertThat(refusedAtStart(ONE, THREE)).isEmpty();
+    }
+
+    @Test
+    void aFirstStartThatFailsAtAnyStepLeavesNoDiskMissing() throws IOException {
+        for (int step = 0; step < 40; step++) {
+            for (Path path : List.of(ONE, TWO, THREE)) {
+                files.deleteTree(path);
+            }
+            int[] left = {step};
+            files.setFault((operation, path) -> {
+                if (left[0]-- <= 0) {
+                    throw new IOException("killed");
+                }
+            });
+            assertThatThrownBy(() -> refusedAtStart(ONE, TWO, THREE)).hasMessage("killed");
+            files.setFault((operation, path) -> {});
+
+            assertThat(refusedAtStart(ONE, TWO, THREE)).as("step %d", step).isEmpty();
+            assertThat(lacksDirectories).as("step %d", step).isFalse();
+        }
+    }
+
+    @Test
+    void raisingTheFormatWritesNothingToAnEmptyMountPoint() throws IOException {
+        NodeIdentity identity = NodeIdentity.startIncarnation(files, List.of(ONE, TWO), 1);
+        files.rename(TWO, AWAY);
+        files.createDirectories(TWO);
+
+        identity.raiseFormat(8);
+
+        assertThat(files.list(TWO)).isEmpty();
+        assertThatThrownBy(() -> identity.requireSameDisk(TWO)).hasMessageContaining("unmounted");
+        files.rename(AWAY, TWO);
+        identity.requireSameDisk(TWO);
+    }
+
+    private void confirm(Path directory) throws IOException {
+        files.createDirectories(directory);
+        files.create(directory.resolve("confirm-replacement")).close();
+    }
+
+    private List<Path> refusedAtStart(Path... configured) throws IOException {
+        Map<DataDirectory, String> reasons = MissingDisks.find(
+                files,
+                Stream.of(configured)
+                        .map(path -> new DataDirectory("tag", path))
+                        .toList(),
+                MountPoints.NONE);
+        List<Path> refused = reasons.keySet().stream().map(DataDirectory::path).toList();
+        List<Path> usable =
+                Stream.of(configured).filter(path -> !refused.contains(path)).toList();
+        NodeIdentity identity = NodeIdentity.startIncarnation(files, usable, List.of(configured), ++wallMs);
+        identity.raiseFormat(format);
+        lacksDirectories = identity.lacksDirectories();
+        return refused;
+    }
+}
