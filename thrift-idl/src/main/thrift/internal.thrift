@@ -226,7 +226,7 @@ struct ReplicaReport {
     16: optional CheckpointReport checkpoint;            // while its directive has a checkpoint order
     17: optional i64 epoch;                              // the last epoch marked on this replica; absent or 0: none
     18: optional i64 lastPreparedBallot;                 // as in ReplicaOnDisk
-    19: optional bool wantsNewBallot;                    // with ERROR, from a primary that could not be created: the cause is resolved
+    19: optional bool wantsNewBallot;                    // with ERROR: a primary that could not be created now can be; with INACTIVE: a member has moved to another disk
     20: optional list<KeptEpochReport> keptEpochs;       // of the epochs that its app's envs keep; one that is being opened is left out
     21: optional i64 needsEpochAfter;                    // from a primary that serves substitute rows until a higher epoch is committed
     30: optional i64 historySinceMs;                     // from a primary that records client writes: how far back it has them
@@ -243,6 +243,8 @@ struct DiskReport {
     4: i64 availableBytes;
     5: i32 replicas;
     6: optional string trouble;      // the disk's error; with capacityBytes 0: unused since the node started
+    7: optional list<base.WireGpid> partitions;  // of its replicas; absent if it is unusable, or the node's only directory
+    8: optional i64 device;          // identifies its file system
 }
 
 // Every member has marked an epoch of the app in these partitions, whose primary is on this node.

@@ -58,6 +58,7 @@ import dev.sluice.meta.load.LoadFaults;
 import dev.sluice.meta.load.LoadHandlers;
 import dev.sluice.meta.load.LoadOptions;
 import dev.sluice.meta.load.LoadTargetHandler;
+import dev.sluice.meta.load.ReplicaDisk;
 import dev.sluice.meta.load.ReplicaServerAccess;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.AwaitedNodes;
@@ -83,6 +84,7 @@ import dev.sluice.wire.internal.ReplicaReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -445,6 +447,13 @@ public record MetaWiring(
             NodeRegistry known = registry.get();
             NodeRegistry.DiskSpace space = known == null ? new NodeRegistry.DiskSpace(0, 0) : known.diskSpace(node);
             return space.capacityBytes() == 0 ? OptionalLong.empty() : OptionalLong.of(space.availableBytes());
+        }
+
+        @Override
+        public Optional<ReplicaDisk> findDisk(HostPort node, Gpid gpid) {
+            NodeRegistry known = registry.get();
+            return ReplicaDisk.find(known == null ? List.of() : known.disks(node), gpid)
+                    .or(() -> ReplicaServerAccess.super.findDisk(node, gpid));
         }
 
         @Override

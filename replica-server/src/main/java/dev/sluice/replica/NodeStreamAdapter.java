@@ -1,9 +1,12 @@
 package dev.sluice.replica;
 
 import dev.sluice.common.Gpid;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.disk.DataDirectories;
+import dev.sluice.replica.disk.DiskStatus;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.NodeStream;
+import dev.sluice.wire.WireGpid;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.EpochOrder;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -125,7 +128,20 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
                                 // The leader must not refuse a load that fits once the caches are evicted.
                                 disk.availableBytes() + data.reclaimableBytes(disk.directory()),
                                 down == null ? 0 : down.countIn(disk.directory()))
-                        .setTrouble(disk.trouble()))
+                        .setTrouble(disk.trouble())
+                        .setDevice(data.device(disk.directory()))
+                        .setPartitions(partitionsIn(disk)))
+                .toList();
+    }
+
+    private @Nullable List<WireGpid> partitionsIn(DiskStatus disk) {
+        Replicas down = replicas;
+        if (down == null || data.usable().size() == 1 || disk.capacityBytes() == 0) {
+            return null;
+        }
+        return down.all().stream()
+                .filter(replica -> replica.path().startsWith(disk.directory().path()))
+                .map(replica -> Wire.gpid(replica.gpid()))
                 .toList();
     }
 }

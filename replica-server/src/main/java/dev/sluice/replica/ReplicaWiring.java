@@ -29,6 +29,7 @@ import dev.sluice.replica.learn.CheckpointDownloader;
 import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.learn.LearnerCheckpointStore;
 import dev.sluice.replica.learn.Throttle;
+import dev.sluice.replica.lifecycle.ReplicaMover;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.MutationLog;
@@ -223,8 +224,18 @@ public record ReplicaWiring(
             });
         }
         schedulePeriodically(HOUSEKEEPING_MS, world.control(), Runnable::run, replicas::recoverFailed);
+        ReplicaMover mover = replicas.newMover(throttle);
+        if (world.disks().usable().size() > 1) {
+            schedulePeriodically(DISKS_MS, world.control(), Runnable::run, () -> {
+                // A replica that has moved needs the leader.
+                if (lease.isValid()) {
+                    mover.onTick();
+                }
+            });
+        }
         return new ReplicaWiring(replicas, lease, agreedClock, stream, () -> {
             clients.close();
+            mover.stop();
             replicas.close();
             closing.stop();
         });

@@ -35,6 +35,11 @@ final class MountedDisks implements AutoCloseable {
         mounted.add(mountPoint);
     }
 
+    void resize(Path disk, int megabytes) throws IOException {
+        assertThat(run("mount", "-o", "remount,size=" + megabytes + "m", disk.toString()))
+                .isZero();
+    }
+
     /** Unmounts lazily: open files stay usable. */
     void unmount(Path mountPoint) throws IOException {
         assertThat(run("umount", "-l", mountPoint.toString())).isZero();

@@ -15,7 +15,8 @@ import java.util.Set;
  * @param handedOver from a primary that has stopped serving for a handover: the request's sequence number; otherwise 0
  * @param compactedFor the trigger of its last completed manual compaction; 0 for none
  * @param lastPreparedBallot the ballot of the last mutation in its log; {@link Ballot#NONE} if unknown
- * @param wantsNewBallot from a primary whose creation failed: creation is possible now, but only under a new ballot
+ * @param wantsNewBallot from a primary whose creation failed: creation is possible now, but only under a new ballot;
+ *     from an inactive member: see {@link BallotRenewal}
  */
 public record ReplicaView(
         Ballot ballot,

@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.PartitionSizeReply;
 import dev.sluice.wire.internal.PartitionSizeRequest;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,6 +16,13 @@ public interface ReplicaServerAccess {
 
     /** The free disk space that the node last reported; empty before its first report. */
     OptionalLong freeBytes(HostPort node);
+
+    /** The disk of the node's replica; empty before the node's first report. */
+    default Optional<ReplicaDisk> findDisk(HostPort node, Gpid gpid) {
+        return freeBytes(node).stream()
+                .mapToObj(free -> new ReplicaDisk("", free))
+                .findFirst();
+    }
 
     /** The node's own limit of concurrent publishes, at least 1. */
     default int publishesMax(HostPort node) {

@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.guardian.BallotRenewal;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.GuardianPlan;
@@ -327,6 +328,7 @@ public final class GuardianDriver implements StateListener, ReportListener {
         List<MetaRecord> records =
                 new ArrayList<>(NodeRestartPlanner.settle(state, before, registry.minReplicaCount()));
         records.addAll(PrimaryElection.resume(state, looked, before));
+        records.addAll(BallotRenewal.plan(state.replay(records), looked, before));
         MetaState settled = state.replay(records);
         records.addAll(Topology.rackChanges(settled, before));
         if (!freeze.level(settled).repairs()) {

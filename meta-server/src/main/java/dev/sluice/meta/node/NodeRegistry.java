@@ -24,6 +24,7 @@ import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.BeatReply;
+import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.Farewell;
 import dev.sluice.wire.internal.NodeHello;
 import dev.sluice.wire.internal.NodeReport;
@@ -182,6 +183,12 @@ public final class NodeRegistry implements StateListener {
         return session == null
                 ? new DiskSpace(0, 0)
                 : new DiskSpace(session.diskAvailableBytes, session.diskCapacityBytes);
+    }
+
+    /** The data directories that the node last reported. */
+    public List<DiskReport> disks(HostPort node) {
+        NodeSession session = sessions.get(node);
+        return session == null ? List.of() : session.disks;
     }
 
     /** The number of concurrent ingests that the node last asked for, at least 1. */
@@ -413,6 +420,7 @@ public final class NodeRegistry implements StateListener {
         }
         session.diskCapacityBytes = report.getDiskCapacityBytes();
         session.diskAvailableBytes = report.getDiskAvailableBytes();
+        session.disks = report.isSetDisks() ? report.getDisks() : List.of();
         session.capacity = new NodeCapacity(
                 !report.isDisksFull(), report.isSetFreeReplicaSlots() ? report.getFreeReplicaSlots() : Long.MAX_VALUE);
         session.publishesMax = report.isSetPublishesMax() ? Math.max(1, report.getPublishesMax()) : Integer.MAX_VALUE;

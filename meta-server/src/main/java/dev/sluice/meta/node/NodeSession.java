@@ -8,6 +8,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.NodeCapacity;
 import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.wire.internal.Directives;
+import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.LearnerState;
 import dev.sluice.wire.internal.NodeStreamDown;
 import dev.sluice.wire.internal.PartitionDirective;
@@ -52,6 +53,7 @@ final class NodeSession {
     int publishesMax = Integer.MAX_VALUE;
     long diskCapacityBytes;
     long diskAvailableBytes;
+    List<DiskReport> disks = List.of();
 
     private final Map<Gpid, PartitionDirective> sent = new HashMap<>();
     private final Set<Gpid> dirty = new LinkedHashSet<>();

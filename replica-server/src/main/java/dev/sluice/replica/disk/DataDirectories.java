@@ -34,6 +34,7 @@ public final class DataDirectories {
     private final List<DataDirectory> usable;
     private final Map<DataDirectory, DiskSpaceReservations> ledgers = new ConcurrentHashMap<>();
     private final Map<DataDirectory, DiskHeadroom> headrooms = new ConcurrentHashMap<>();
+    private final Map<DataDirectory, Long> devices = new ConcurrentHashMap<>();
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
@@ -85,6 +86,7 @@ public final class DataDirectories {
             try {
                 createDirectory(files, directory.path());
                 opened.probe(directory);
+                opened.devices.put(directory, files.stat(directory.path()).device());
                 usable.add(directory);
                 opened.measure(directory, null);
             } catch (IOException e) {
@@ -147,6 +149,15 @@ public final class DataDirectories {
             }
         }
         throw new IllegalArgumentException(path + " is not inside any of the data directories " + usable);
+    }
+
+    /** Identifies the file system that the directory had at startup; 0 if it is unusable. */
+    public long device(DataDirectory directory) {
+        return devices.getOrDefault(directory, 0L);
+    }
+
+    public int availablePercentMin() {
+        return availablePercentMin;
     }
 
     public FileDescriptorBudget openFiles() {

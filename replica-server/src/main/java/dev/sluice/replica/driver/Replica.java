@@ -1,5 +1,6 @@
 package dev.sluice.replica.driver;
 
+import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
@@ -23,6 +24,7 @@ import dev.sluice.replica.traffic.RequestCounts;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.EpochOrder;
+import dev.sluice.wire.internal.KeptEpochState;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.nio.file.Path;
@@ -209,6 +211,24 @@ public final class Replica {
                 && now.configuration().secondaries().isEmpty();
     }
 
+    /**
+     * True if a restart of this replica, which a move to another disk is, would lose no work. Exact only on the event loop.
+     *
+     * @param isUrgent also accept that an app checkpoint or a learner has to start over
+     */
+    public boolean mayMove(boolean isUrgent) {
+        PartitionDirective directive = lastDirective;
+        RoleName role = view().role();
+        return directive != null
+                && !isClosed()
+                && !isDamaged()
+                && role != RoleName.LEARNER
+                && role != RoleName.ERROR
+                && !directive.isHandOver()
+                && storedEpochs.reports().stream().noneMatch(kept -> kept.getState() == KeptEpochState.IN_MEMORY)
+                && (isUrgent || (!directive.isSetCheckpoint() && directive.getLearnersSize() == 0));
+    }
+
     /** Submits a client write. {@code done} runs on the loop, with the decree or with null and an error. */
     public void write(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
         if (admit(done)) {
@@ -282,6 +302,10 @@ public final class Replica {
     }
 
     public void onDirective(PartitionDirective directive) {
+        if (directive.isSetPrimary() && reporter.isSpent(new Ballot(directive.getBallot()))) {
+            reporter.onChanged();
+            return;
+        }
         committedReads.beforeDirective(directive);
         if (!roleDriver.onDirective(GroupMessages.configuration(directive), directive.getApp())) {
             return;
@@ -327,6 +351,19 @@ public final class Replica {
         storage.applier().stop();
         replicator.close();
         storage.metadata().saveHint(storage.slot(), roleDriver.recentMutations());
+    }
+
+    /**
+     * Closes the replica, and returns what to do with the reopened one before its first directive. A member resumes only under a new
+     * ballot, as after a restart, because the others rely on what it kept in memory under the current one.
+     */
+    public Consumer<Replica> closeForMove() {
+        RoleName role = roleDriver.role().name();
+        Ballot ballot = reporter.ballot();
+        close();
+        return role == RoleName.INACTIVE
+                ? reopened -> {}
+                : reopened -> reopened.loop().execute(() -> reopened.reporter.requestBallotAfter(ballot));
     }
 
     private void tick() {

@@ -15,6 +15,7 @@ import dev.sluice.replica.upkeep.ReplicaMaintenance;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,8 @@ public final class Reporter {
     private final RoleHost replica;
     private final Consumer<ReplicaReport> onReport;
     private boolean isQueued;
+    /** The ballot under which this replica was a member before it moved to another disk; null if it has not moved. */
+    private @Nullable Ballot spent;
 
     Reporter(
             ReplicaStorage storage,
@@ -72,6 +75,17 @@ public final class Reporter {
         }
     }
 
+    /** Asks the leader for a ballot after this one. */
+    void requestBallotAfter(Ballot ballot) {
+        spent = ballot;
+        onChanged();
+    }
+
+    /** True if the replica must not be a member under this ballot. */
+    boolean isSpent(Ballot ballot) {
+        return spent != null && !spent.isOlderThan(ballot);
+    }
+
     /** Builds a report of the current state. */
     public ReplicaReport report() {
         Status status = replica.role().status();
@@ -102,6 +116,9 @@ public final class Reporter {
             report.setWriteHold(writes.hold())
                     .setLastWriteMs(slot.engine().lastWriteMs())
                     .setWallMs(writes.wallMs());
+        }
+        if (spent != null && isSpent(replica.role().configuration().ballot())) {
+            report.setBallot(spent.number()).setWantsNewBallot(true);
         }
         report.setCheckpoint(maintenance.checkpoint().report());
         if (!storedEpochs.reports().isEmpty()) {

@@ -39,7 +39,7 @@ public final class StoredEpochs {
     /** Null until the meta leader has described the app: no copy is deleted until then. */
     private @Nullable Set<Long> kept;
 
-    private List<KeptEpochReport> reports = List.of();
+    private volatile List<KeptEpochReport> reports = List.of();
     private CompletableFuture<?> idle = CompletableFuture.completedFuture(true);
     private long lastScrubMs;
     private boolean closed;
@@ -60,7 +60,7 @@ public final class StoredEpochs {
         return copy == null ? null : copy.rows();
     }
 
-    /** The state of each kept epoch, as reported to the meta leader. */
+    /** The state of each kept epoch, as reported to the meta leader. Any thread. */
     public List<KeptEpochReport> reports() {
         return reports;
     }

@@ -75,14 +75,20 @@ final class DamagedReplicas {
                 LOG.info(
                         "{}: reopening the replica, because it holds the only copy and its disk is healthy",
                         replica.gpid());
-                release(replica, lastDirective, true, () -> reopen(replica.gpid(), replica.path(), lastDirective));
+                release(
+                        replica,
+                        lastDirective,
+                        true,
+                        () -> reopen(replica.gpid(), replica.path(), lastDirective, opened -> {}));
             }
         }
         table.damaged().forEach((gpid, damage) -> {
             if (damage.mayReopen(this::isOnlyMember) && mayReopen(gpid, damage.path())) {
                 PartitionDirective newest = damage.newest();
                 table.beginTransition(gpid, null, newest);
-                services.storage().maintenance(damage.path()).execute(() -> reopen(gpid, damage.path(), newest));
+                services.storage()
+                        .maintenance(damage.path())
+                        .execute(() -> reopen(gpid, damage.path(), newest, opened -> {}));
             }
         });
     }
@@ -112,14 +118,15 @@ final class DamagedReplicas {
         });
     }
 
-    /** Blocks. */
-    private void reopen(Gpid gpid, Path path, @Nullable PartitionDirective lastDirective) {
+    /** Reopens a replica and ends its transition. {@code onOpened} runs before its first directive. Blocks. */
+    void reopen(Gpid gpid, Path path, @Nullable PartitionDirective lastDirective, Consumer<Replica> onOpened) {
         ReplicaDirectory directory = new ReplicaDirectory(services.storage().files(), path);
         ReplicaDirectory.Identity identity = null;
         try {
             identity = readOrRebuild(gpid, directory, lastDirective);
             opener.open(gpid, directory, identity, opened -> {
                 services.storage().corruptions().onIntact(gpid);
+                onOpened.accept(opened);
                 table.putOpen(gpid, opened);
                 table.settle(gpid);
             });

@@ -6,6 +6,7 @@ import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ final class ReplicaDiscovery {
     private final Map<Path, String> writeProtected = new HashMap<>();
 
     private final Map<Gpid, DamagedReplica> unidentified = new TreeMap<>();
+    private final List<Path> leftovers = new ArrayList<>();
     private boolean anyUnreadable;
 
     /** A replica's directory and its stored identity. */
@@ -49,6 +51,7 @@ final class ReplicaDiscovery {
                 LOG.error("{} cannot be read; its replicas are missing from this node", data, e);
             }
         }
+        leftovers.forEach(this::dispose);
         for (Gpid gpid : found.keySet()) {
             DamagedReplica duplicate = unidentified.remove(gpid);
             if (duplicate != null) {
@@ -79,6 +82,10 @@ final class ReplicaDiscovery {
 
     private void inspect(Path path) throws IOException {
         ReplicaDirectory directory = new ReplicaDirectory(files, path);
+        if (String.valueOf(path.getFileName()).endsWith(ReplicaMove.SUFFIX)) {
+            leftovers.add(path);
+            return;
+        }
         if (!files.isDirectory(path) || garbage.isGarbage(path)) {
             return;
         }
@@ -118,11 +125,30 @@ final class ReplicaDiscovery {
             found.put(identity.gpid(), new Found(directory, identity));
         }
         if (other != null) {
-            LOG.error(
-                    "Replica {} exists in both {} and {}; using the copy with the newer ballot and ignoring the other",
+            LOG.warn(
+                    "Replica {} exists in both {} and {}; using the copy with the newer ballot, or else the first",
                     identity.gpid(),
                     other.directory().path(),
                     path);
+            ReplicaDirectory unused = other.equals(found.get(identity.gpid())) ? directory : other.directory();
+            // Left by a move or a disk that was missing. Directories with other names are an operator's.
+            if (named != null && other.directory().gpidByName() != null) {
+                leftovers.add(unused.path());
+            }
+        }
+    }
+
+    /** Deletes what an interrupted move has left beside the replica. Anything else is kept for a while, like a removed replica. */
+    private void dispose(Path leftover) {
+        String name = String.valueOf(leftover.getFileName());
+        try {
+            if (found.keySet().stream().anyMatch(gpid -> name.equals(gpid + ReplicaMove.SUFFIX))) {
+                files.deleteTree(leftover);
+            } else {
+                garbage.moveAside(leftover, ReplicaDirectoryTrash.Kind.GIVEN_UP);
+            }
+        } catch (IOException e) {
+            LOG.warn("Cannot remove the unused copy {}", leftover, e);
         }
     }
 }

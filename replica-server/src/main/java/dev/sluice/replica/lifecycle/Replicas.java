@@ -8,6 +8,7 @@ import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaLookup;
 import dev.sluice.replica.driver.ReplicaServices;
+import dev.sluice.replica.learn.Throttle;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.replica.storage.CorruptionTracker;
@@ -105,6 +106,14 @@ public final class Replicas implements ReplicaLookup {
     @Override
     public HostPort self() {
         return services.self();
+    }
+
+    /** Creates the node's mover, whose copies pass the throttle. */
+    public ReplicaMover newMover(Throttle throttle) {
+        ReplicaCloser closer = new ReplicaCloser(services.storage(), control);
+        return new ReplicaMover(
+                new ReplicaMove.Parts(services.storage(), control, table, opener, closer, damagedReplicas, throttle),
+                services.format());
     }
 
     public NodeScrubs scrubs() {
