@@ -35,7 +35,9 @@ public record EngineMemory(long totalBytes, long heapBytes, long cacheBytes, lon
         long cache = cacheBytes > 0
                 ? cacheBytes
                 : Math.max(CACHE_MIN_BYTES, Math.min(totalBytes / 4, (totalBytes - heapBytes) / 2));
-        long writeBuffers = writeBufferBytes > 0 ? writeBufferBytes : Math.min(WRITE_BUFFERS_MAX_BYTES, cache / 2);
+        long writeBuffers = writeBufferBytes > 0
+                ? writeBufferBytes
+                : Math.max(1 << 20, Math.min(WRITE_BUFFERS_MAX_BYTES, cache / 2));
         EngineMemory memory = new EngineMemory(totalBytes, heapBytes, cache, writeBuffers);
         if (cacheBytes > 0 && heapBytes + cache > totalBytes) {
             throw new ConfigException(

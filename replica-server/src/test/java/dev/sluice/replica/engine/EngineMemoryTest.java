@@ -23,6 +23,12 @@ class EngineMemoryTest {
     }
 
     @Test
+    void theSmallestCacheGetsTheSmallestWriteBuffersThatAnEngineAccepts() {
+        assertThat(EngineMemory.of(4096 * MIB, 1024 * MIB, MIB, 0).writeBufferBytes())
+                .isEqualTo(MIB);
+    }
+
+    @Test
     void explicitSettingsArePreserved() {
         EngineMemory memory = EngineMemory.of(4096 * MIB, 1024 * MIB, 3000 * MIB, 200 * MIB);
 
