@@ -37,6 +37,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <hadoop.version>3.5.0</hadoop.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jedis.version>6.2.0</jedis.version>
     <jackson.version>2.22.4</jackson.version>
     <jline.version>3.29.0</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -120,6 +121,11 @@
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
+      <dependency>
+        <groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>${jedis.version}</version>
+        <!-- Only the JSON commands need it. -->
+        <exclusions><exclusion><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></exclusion></exclusions>
+      </dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId><version>${commons-compress.version}</version></dependency>
       <dependency><groupId>org.tukaani</groupId><artifactId>xz</artifactId><version>${xz.version}</version></dependency>
       <dependency><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.3.6</version></dependency>

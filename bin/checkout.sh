@@ -132,6 +132,21 @@ prepare_duckdb() {
   [ ! -x "$environment/bin/python" ] || export DUCKDB_PYTHON=$environment/bin/python
 }
 
+# `benchmark serving` compares with Valkey and Kvrocks, unless --stores excludes them.
+prepare_peers() {
+  local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/peers
+  case "$1" in
+    *--help*) return 0 ;;
+    *--stores[=\ ]*) case "$1" in *valkey* | *kvrocks*) ;; *) return 0 ;; esac ;;
+  esac
+  if command -v valkey-server >/dev/null 2>&1 && command -v kvrocks >/dev/null 2>&1; then return 0; fi
+  if [ ! -x "$environment/bin/kvrocks" ] && command -v micromamba >/dev/null 2>&1; then
+    say "installing Valkey and Kvrocks in $environment"
+    micromamba create -q -y -p "$environment" -c conda-forge valkey-server kvrocks >&2 || rm -rf "$environment"
+  fi
+  export PATH=$PATH:$environment/bin
+}
+
 copy_plugin() {
   local copy=$home/plugins/.$1.new
   mkdir -p "$home/plugins"
@@ -236,6 +251,8 @@ run_benchmark() {
   if [ "${1:-}" = build ]; then
     build_spark_job "$*"
     prepare_duckdb "$*"
+  elif [ "${1:-}" = serving ]; then
+    prepare_peers "$*"
   fi
   run_java dev.sluice.benchmarks.Benchmarks "$@"
 }

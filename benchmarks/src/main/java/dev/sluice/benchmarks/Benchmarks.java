@@ -11,6 +11,7 @@ import dev.sluice.benchmarks.load.ScrubBenchmark;
 import dev.sluice.benchmarks.load.SwitchBenchmark;
 import dev.sluice.benchmarks.load.VisibleBenchmark;
 import dev.sluice.benchmarks.meta.MetaBenchmark;
+import dev.sluice.benchmarks.serving.ServingBenchmark;
 import dev.sluice.benchmarks.tls.TlsBenchmark;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             SmallLoadBenchmark.class,
             DataBenchmark.class,
+            ServingBenchmark.class,
             LoadBenchmark.class,
             VisibleBenchmark.class,
             CheckpointBenchmark.class,

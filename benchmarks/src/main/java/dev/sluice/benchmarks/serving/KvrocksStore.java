@@ -1,0 +1,52 @@
+package dev.sluice.benchmarks.serving;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import redis.clients.jedis.Jedis;
+
+/** Kvrocks with Sluice's compression, and otherwise its defaults. It is compacted after the load, which is not timed. */
+final class KvrocksStore extends RedisServer {
+    KvrocksStore(Entities data, Path directory, int cacheMebibytes, StopSignal stop)
+            throws IOException, StoppedException {
+        super(data, directory, stop);
+        resizeCache(cacheMebibytes);
+    }
+
+    @Override
+    List<String> command(Path config) {
+        return List.of("kvrocks", "-c", config.toString());
+    }
+
+    @Override
+    public double load() throws IOException, StoppedException {
+        double seconds = super.load();
+        try (Jedis jedis = RedisClient.connect(port)) {
+            jedis.sendCommand(() -> "COMPACT".getBytes(US_ASCII));
+        }
+        do {
+            stop.sleep(POLL_MS);
+        } while (info("is_compacting").equals("yes"));
+        return seconds;
+    }
+
+    @Override
+    public long storedBytes() throws IOException {
+        return Store.sstBytes(directory);
+    }
+
+    @Override
+    public boolean resizeCache(int mebibytes) throws IOException, StoppedException {
+        start(
+                "dir " + directory.resolve("data"),
+                "log-dir stdout",
+                "rocksdb.block_cache_size " + mebibytes,
+                "rocksdb.compression lz4",
+                "rocksdb.compression_start_level 0");
+        return true;
+    }
+}

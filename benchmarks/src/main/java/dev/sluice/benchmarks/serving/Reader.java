@@ -1,0 +1,62 @@
+package dev.sluice.benchmarks.serving;
+
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/** One client of a store, which reads one batch at a time and verifies every value. Only the client's call is timed. */
+final class Reader implements AutoCloseable {
+    /** A block holds several times as many entities, so reading every eighth entity caches nearly all blocks. */
+    private static final int WARM_STRIDE = 8;
+
+    private static final int WARM_BATCH = 1000;
+
+    private final Store.Client client;
+    private final Entities data;
+    private final SplittableRandom random;
+
+    Reader(Store store, Entities data, long seed) {
+        this.client = store.connect();
+        this.data = data;
+        this.random = new SplittableRandom(seed);
+    }
+
+    void fillCache(StopSignal stop) throws StoppedException {
+        for (long first = 0; first < data.count(); first += WARM_STRIDE * WARM_BATCH) {
+            stop.throwIfStopped();
+            read(IntStream.iterate((int) first, entity -> entity < data.count(), entity -> entity + WARM_STRIDE)
+                    .limit(WARM_BATCH)
+                    .toArray());
+        }
+    }
+
+    /** Reads that many uniformly random entities, and returns the latency in nanoseconds. */
+    long readRandom(int count) {
+        return read(random.ints(count, 0, data.count()).toArray());
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+
+    private long read(int[] entities) {
+        byte[] prefix = client.keyPrefix();
+        byte[][] keys = new byte[entities.length][];
+        Arrays.setAll(keys, position -> Entities.key(prefix, entities[position]));
+        long start = System.nanoTime();
+        Store.Values values = client.read(keys);
+        long nanos = System.nanoTime() - start;
+        for (int position = 0; position < entities.length; position++) {
+            for (int field = 0; field < data.fields().size(); field++) {
+                if (!Arrays.equals(values.get(position, field), data.value(entities[position], field))) {
+                    throw new IllegalStateException(
+                            "field " + field + " of entity " + entities[position] + " is missing or wrong");
+                }
+            }
+        }
+        return nanos;
+    }
+}

@@ -1,0 +1,106 @@
+package dev.sluice.benchmarks.serving;
+
+import dev.sluice.benchmarks.measure.WorkDirectory;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.dist.logging.Logging;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code sluice benchmark serving}. */
+@Command(
+        name = "serving",
+        description = {
+            "Measures batch reads from Sluice, Valkey and Kvrocks.",
+            "",
+            "Loads the same entities into each store, first with one value each and then with ten fields. One client then reads"
+                    + " 1, 100 and 1,000 random entities per call: with all data cached, beside another client's batches, and with a cache"
+                    + " of a tenth of the data. The peers' programs must be on PATH; bin/sluice installs them with micromamba if they are not.",
+            "",
+            "The exit code is 1 if a value is wrong."
+        },
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        sortOptions = false)
+public final class ServingBenchmark implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Option(names = "--entities", defaultValue = "1000000", paramLabel = "N", description = "Number of entities.")
+    private int entities;
+
+    @Option(
+            names = "--stores",
+            split = ",",
+            defaultValue = "sluice,valkey,kvrocks",
+            paramLabel = "STORE",
+            description = "Stores to measure: ${COMPLETION-CANDIDATES}.")
+    private List<Subject> subjects;
+
+    @Option(
+            names = "--fields",
+            split = ",",
+            defaultValue = "1,10",
+            paramLabel = "N",
+            description = "Layouts to measure: 1 value or 10 fields per entity.")
+    private List<Integer> layouts;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "5",
+            paramLabel = "S",
+            description =
+                    "How long each store is measured with 1,000 entities per call. Smaller reads take a part of that.")
+    private double seconds;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Parent of the temporary working directory; choose the disk to measure.",
+            defaultValue = "${sys:java.io.tmpdir}")
+    private Path parent;
+
+    private final StopSignal stop = new StopSignal();
+
+    @Override
+    public Integer call() throws IOException {
+        if (entities < 1 || !(seconds > 0)) {
+            throw new ParameterException(spec.commandLine(), "--entities and --seconds: expected positive numbers");
+        }
+        if (!List.of(1, 10).containsAll(layouts)) {
+            throw new ParameterException(spec.commandLine(), "--fields " + layouts + ": expected 1, 10 or both");
+        }
+        for (Subject subject : subjects) {
+            subject.findMissingProgram().ifPresent(program -> {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        program + " is not on PATH: install micromamba, with which bin/sluice"
+                                + " installs it, or leave " + subject + " out of --stores");
+            });
+        }
+        return WorkDirectory.run(parent, stop, spec.commandLine().getErr(), directory -> measure(directory));
+    }
+
+    private int measure(Path directory) throws IOException, StoppedException {
+        Logging.toFile(directory.resolve("benchmark.log"));
+        for (int fields : layouts) {
+            Entities data = fields == 1 ? Entities.ofOneValue(entities) : Entities.ofTenFields(entities);
+            Path stores = directory.resolve("stores");
+            try (ServingRun run =
+                    new ServingRun(data, seconds, stop, spec.commandLine().getErr())) {
+                new ServingReport(data, run.run(subjects.stream().distinct().toList(), stores))
+                        .print(spec.commandLine().getOut());
+            }
+            new LocalFileSystem().deleteTree(stores);
+        }
+        return 0;
+    }
+}

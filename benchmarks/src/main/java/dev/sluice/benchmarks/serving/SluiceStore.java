@@ -1,0 +1,180 @@
+package dev.sluice.benchmarks.serving;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.sluice.benchmarks.measure.MeasuredProcess;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.Entity;
+import dev.sluice.client.EntityQuery;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
+import dev.sluice.dist.Sluice;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.OneboxProcesses;
+import dev.sluice.dist.onebox.Readiness;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+
+/** A meta server and one replica server, each in its own process, read through the Java client. */
+final class SluiceStore implements Store {
+    private static final int PARTITIONS = 8;
+    private static final int TIMEOUT_MS = 60_000;
+    private static final String CACHE = "pegasus.server.rocksdb_block_cache_capacity";
+
+    /** As the launcher starts a server. */
+    private static final List<String> JVM_OPTIONS = List.of(
+            "-Xms1g",
+            "-Xmx1g",
+            "-XX:-UseSerialGC",
+            "-XX:+UseG1GC",
+            "-XX:MaxTenuringThreshold=2",
+            "-XX:G1HeapRegionSize=8m",
+            "-XX:+UseTransparentHugePages",
+            "-Dio.netty.leakDetection.level=disabled");
+
+    private final Entities data;
+    private final Path directory;
+    private final StopSignal stop;
+    private final OneboxLayout layout;
+    private final OneboxProcesses servers;
+
+    SluiceStore(Entities data, Path directory, int cacheMebibytes, StopSignal stop) throws IOException {
+        this.data = data;
+        this.directory = directory;
+        this.stop = stop;
+        layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1).with(Map.of(CACHE, cacheMebibytes + "M"));
+        servers = OneboxProcesses.start(layout, JVM_OPTIONS);
+    }
+
+    @Override
+    public double load() throws IOException, StoppedException {
+        Path input = writeInput();
+        try (SluiceClient client = newClient()) {
+            Readiness.await(client, 1, TIMEOUT_MS, servers::requireAllRunning);
+            Optional<String> problem = Readiness.awaitNewestFormat(client, TIMEOUT_MS, servers::requireAllRunning);
+            if (problem.isPresent()) {
+                throw new IOException(problem.get());
+            }
+            client.admin().createApp(Entities.APP, PARTITIONS, 1, Map.of(), true);
+            client.admin().awaitHealthy(Entities.APP, TIMEOUT_MS);
+        }
+        List<String> command = new ArrayList<>(launcher());
+        command.addAll(List.of(
+                "load",
+                input.toString(),
+                "--app=" + Entities.APP,
+                "--root=" + Files.createDirectories(directory.resolve("sets")),
+                "--meta=" + layout.metaServers().get(0)));
+        double seconds = MeasuredProcess.run(command, directory, directory.resolve("load.log"), stop)
+                .seconds();
+        Files.delete(input);
+        return seconds;
+    }
+
+    @Override
+    public long storedBytes() throws IOException {
+        return Store.sstBytes(servers.replicaDirectory(0));
+    }
+
+    @Override
+    public boolean resizeCache(int mebibytes) throws IOException, StoppedException {
+        try {
+            servers.stopReplicaServer(0);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StoppedException();
+        } catch (TimeoutException e) {
+            throw new IOException("the replica server did not stop", e);
+        }
+        servers.useLayout(layout.with(Map.of(CACHE, mebibytes + "M")));
+        servers.startReplicaServer(0);
+        try (SluiceClient client = newClient()) {
+            Readiness.await(client, 1, TIMEOUT_MS, servers::requireAllRunning);
+        }
+        return true;
+    }
+
+    @Override
+    public List<Long> pids() {
+        return List.of(servers.replicaServerPid(0));
+    }
+
+    @Override
+    public Client connect() {
+        SluiceClient client = newClient();
+        Table table = client.table(Entities.APP);
+        return new Client() {
+            @Override
+            public byte[] keyPrefix() {
+                return new byte[0];
+            }
+
+            @Override
+            public Values read(byte[][] keys) {
+                List<EntityQuery> queries = new ArrayList<>(keys.length);
+                for (byte[] key : keys) {
+                    queries.add(EntityQuery.of(key, data.fields()));
+                }
+                List<Entity> found = ClientException.await(table.getEntities(queries));
+                return (position, field) -> found.get(position).value(field).orElse(null);
+            }
+
+            @Override
+            public void close() {
+                client.close();
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        servers.close();
+    }
+
+    private SluiceClient newClient() {
+        return SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withTimeoutMs(TIMEOUT_MS));
+    }
+
+    /** Uses bin/sluice if it started this process, because it tunes the JVM for a load. */
+    private static List<String> launcher() {
+        String home = System.getProperty("sluice.home");
+        return home != null
+                ? List.of(Path.of(home, "bin", "sluice").toAbsolutePath().toString())
+                : List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        OneboxProcesses.OUR_CLASSES,
+                        Sluice.class.getName());
+    }
+
+    private Path writeInput() throws IOException, StoppedException {
+        Path file = directory.resolve("rows.tsv");
+        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), 1 << 16)) {
+            out.write("hash_key\tsort_key\tvalue\n".getBytes(US_ASCII));
+            for (int entity = 0; entity < data.count(); entity++) {
+                stop.throwIfStopped();
+                byte[] key = Entities.key(new byte[0], entity);
+                for (int field = 0; field < data.fields().size(); field++) {
+                    out.write(key);
+                    out.write('\t');
+                    out.write(data.fields().get(field));
+                    out.write('\t');
+                    out.write(data.value(entity, field));
+                    out.write('\n');
+                }
+            }
+        }
+        return file;
+    }
+}
