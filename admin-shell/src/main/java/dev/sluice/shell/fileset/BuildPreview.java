@@ -1,6 +1,7 @@
 package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.build.EntityFields;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowExpiry;
 import dev.sluice.bulkload.build.RowSource;
@@ -20,6 +21,7 @@ import java.util.List;
 /** Prints how a build would read its input: what was detected, and the first rows. */
 final class BuildPreview {
     private static final int ROWS_SHOWN = 10;
+    private static final int FIELDS_SHOWN = 30;
     private static final int BYTES_SHOWN_MAX = 60;
 
     private BuildPreview() {}
@@ -29,6 +31,7 @@ final class BuildPreview {
         long nowWallMs = new SystemClock().wallMs();
         TextTable table = TextTable.columns("first rows", "line", "hash key", "sort key", "value", "expires");
         List<String> badRows = new ArrayList<>();
+        int fieldsShown = 0;
         for (int read = 0; read < ROWS_SHOWN; read++) {
             try {
                 Row row = rows.next();
@@ -37,12 +40,16 @@ final class BuildPreview {
                 }
                 FileSetBuilder.requireHashKey(row, rows.line());
                 int expiry = RowExpiry.expireTs(rows.line(), row, nowWallMs);
-                table.add(
-                        rows.line(),
-                        cell(row.hashKey()),
-                        cell(row.sortKey()),
-                        row.isDelete() ? "(delete)" : cell(row.value()),
-                        row.isDelete() ? "" : expiry(row, expiry));
+                if (rows.fieldNames().isEmpty()) {
+                    table.add(
+                            rows.line(),
+                            cell(row.hashKey()),
+                            cell(row.sortKey()),
+                            row.isDelete() ? "(delete)" : cell(row.value()),
+                            row.isDelete() ? "" : expiry(row, expiry));
+                } else if (fieldsShown < FIELDS_SHOWN) {
+                    fieldsShown += addEntity(table, rows.line(), row, expiry(row, expiry));
+                }
             } catch (BadRowException e) {
                 badRows.add(e.row() + (rows.inputName().isEmpty() ? "" : " (in " + rows.inputName() + ")"));
             }
@@ -58,6 +65,28 @@ final class BuildPreview {
         badRows.forEach(row -> err.println((fails ? "ERROR" : "WARNING") + ": bad row: " + row));
         err.flush();
         return fails ? 1 : 0;
+    }
+
+    /** Returns the number of lines added. */
+    private static int addEntity(TextTable table, long line, Row entity, String expiry) {
+        String hashKey = cell(entity.hashKey());
+        if (entity.value().length == 0) {
+            table.add(line, hashKey, "", entity.isDelete() ? "(delete all fields)" : "(no fields)", "");
+            return 1;
+        }
+        int lines = 0;
+        for (EntityFields fields = new EntityFields().open(entity.value(), 0, entity.value().length);
+                fields.next();
+                lines++) {
+            byte[] value = fields.value();
+            table.add(
+                    line,
+                    hashKey,
+                    cell(fields.name()),
+                    value == null ? "(null: no row)" : cell(value),
+                    value == null ? "" : expiry);
+        }
+        return lines;
     }
 
     private static String expiry(Row row, int expireTs) {

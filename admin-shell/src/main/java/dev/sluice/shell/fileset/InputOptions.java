@@ -80,7 +80,8 @@ public final class InputOptions {
     @Option(
             names = "--hash-key",
             paramLabel = "<column>",
-            description = "Hash key column, by name, number or a path such as Item.pk.S (default: hash_key).")
+            description =
+                    "Hash key column, by name, number or a path such as Item.pk.S (default: hash_key). Several columns, such as id,region, are joined with colons.")
     private @Nullable String hashKey;
 
     @Option(
@@ -94,6 +95,14 @@ public final class InputOptions {
             paramLabel = "<column>",
             description = "Value column, or * for the entire row (default: value).")
     private @Nullable String value;
+
+    @Option(
+            names = "--fields",
+            paramLabel = "<columns>",
+            description =
+                    "Store each of these comma-separated columns as a row, with its name as the sort key; replaces --sort-key and --value."
+                            + " * selects all columns except the hash key, the expiry and the delete flag. A null stores no row.")
+    private @Nullable String fields;
 
     @Option(
             names = "--ttl",
@@ -174,6 +183,12 @@ public final class InputOptions {
             throw new IllegalArgumentException("--delete is empty, expected a column");
         }
         Columns columns = Columns.chosen(hashKey, sortKey, value, ttl).withDelete(delete == null ? "" : delete);
+        if (fields != null) {
+            if (value != null) {
+                throw new IllegalArgumentException("--fields cannot be combined with --value: each field is a value");
+            }
+            columns = columns.withFields(fields);
+        }
         return new ReadOptions(
                 expireAt == null ? columns : columns.withExpireAt(expireAt),
                 !hasNoHeader,

@@ -6,6 +6,8 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.work.StopSignal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Adds each row to a fingerprint, for an input that can be read only once. */
@@ -21,6 +23,11 @@ record FingerprintedRows(RowSource rows, Fingerprint fingerprint) implements Row
             fingerprint.add(row.expireAtUnixSeconds());
         }
         return row;
+    }
+
+    @Override
+    public Optional<Set<String>> fieldNames() {
+        return rows.fieldNames();
     }
 
     @Override

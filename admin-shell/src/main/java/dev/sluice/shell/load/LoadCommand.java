@@ -65,7 +65,7 @@ import picocli.CommandLine.TypeConversionException;
                     + " 4 refused, failed or canceled; 5 not started, because the cluster was unreachable, busy or short of servers;"
                     + " 6 started but unfinished: run the command again.",
             "",
-            "Example: sluice load users.parquet --app users --root /data/sets --mode replace"
+            "Example: sluice load users.parquet --app users --hash-key id --fields '*' --root /data/sets --mode replace"
         })
 public final class LoadCommand implements Callable<Integer> {
     /** Options that do not affect the resulting rows. A run that differs only in these attaches to the same load. */
@@ -276,6 +276,7 @@ public final class LoadCommand implements Callable<Integer> {
                     remote,
                     build,
                     isChangesOnly,
+                    loadMode(),
                     fingerprint,
                     fingerprintOf(given.stream().filter(forRows::contains)),
                     terminal);

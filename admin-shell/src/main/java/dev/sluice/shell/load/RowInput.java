@@ -12,6 +12,7 @@ import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.InputOptions;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ final class RowInput implements LoadInput {
 
     private final BuildArguments arguments;
     private final boolean isChangesOnly;
+    private final LoadMode mode;
     private final Fingerprint fingerprint;
     private final Fingerprint rowOptions;
     private final RunConsole terminal;
@@ -40,12 +42,14 @@ final class RowInput implements LoadInput {
             RemoteFiles remote,
             BuildArguments arguments,
             boolean isChangesOnly,
+            LoadMode mode,
             Fingerprint fingerprint,
             Fingerprint rowOptions,
             RunConsole terminal)
             throws IOException {
         this.arguments = arguments;
         this.isChangesOnly = isChangesOnly;
+        this.mode = mode;
         this.fingerprint = fingerprint;
         this.rowOptions = rowOptions;
         this.terminal = terminal;
@@ -81,7 +85,7 @@ final class RowInput implements LoadInput {
             throws BuildException, SourceException, IOException, StoppedException {
         long startMs = new SystemClock().wallMs();
         Fingerprint streamed = new Fingerprint(List.of());
-        FileSetBuilder builder = writer.builder(partitions, isChangesOnly);
+        FileSetBuilder builder = writer.builder(partitions, isChangesOnly, mode);
         BuildResult result = arguments.build(
                 builder,
                 fingerprinter == null ? new FingerprintedRows(rows, streamed) : rows,

@@ -22,6 +22,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -59,8 +60,9 @@ record RunFileSetWriter(
                 new BulkLoadInfo(arguments.appId(), app(), partitions), runs.temporaryDirectory(run), CLIENT_BYTES);
     }
 
-    FileSetBuilder builder(int partitions, boolean isChangesOnly) throws IOException {
-        FileSetBuilder builder = arguments.builder(runs.store(), location(), options(partitions));
+    FileSetBuilder builder(int partitions, boolean isChangesOnly, LoadMode mode) throws IOException {
+        FileSetBuilder forAnyMode = arguments.builder(runs.store(), location(), options(partitions));
+        FileSetBuilder builder = mode == LoadMode.MERGE ? forAnyMode : forAnyMode.withoutNullDeletes();
         // The run's own location is empty, which makes a full set that the next run can compare with.
         return isChangesOnly
                 ? builder.changesOnly(

@@ -133,6 +133,7 @@ final class Demo {
         try (RowSource rows = input.open();
                 TaskProgress line = new TaskProgress("Building from " + input.name(), 100, "%", progress, live)) {
             return new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options)
+                    .withoutNullDeletes()
                     .build(rows, new StopSignal(), now -> {
                         long done = (long) (now.fraction() * 100);
                         line.add(Math.max(0, done - shown.getAndSet(Math.max(done, shown.get()))));
@@ -171,7 +172,7 @@ final class Demo {
         long start = System.nanoTime();
         try (TaskProgress line = new TaskProgress("Reading back", built.rows(), "rows", progress, live)) {
             for (ReadBackVerifier pass : ReadBackVerifier.passes(table, built.duplicates())) {
-                readBack(pass, line);
+                readBack(pass, line, built.duplicates() > 0);
                 long wrongInPass = pass.finish();
                 if (wrong == 0 && wrongInPass > 0) {
                     printLine("Examples of incorrect rows:%n%s", pass.examples());
@@ -187,8 +188,8 @@ final class Demo {
         return wrong == 0;
     }
 
-    private void readBack(ReadBackVerifier pass, TaskProgress line) throws IOException {
-        try (RowSource rows = input.open()) {
+    private void readBack(ReadBackVerifier pass, TaskProgress line, boolean hasDuplicates) throws IOException {
+        try (RowSource rows = input.openAsStored(hasDuplicates)) {
             Row row = nextGood(rows);
             while (row != null) {
                 if (pass.isFor(row.hashKey(), row.sortKey())) {
@@ -222,7 +223,7 @@ final class Demo {
         admin.awaitHealthy(BY_CLIENT, SERVE_TIMEOUT_MS);
         long written = 0;
         long start = System.nanoTime();
-        try (RowSource rows = input.open();
+        try (RowSource rows = input.openAsStored(false);
                 RowWriter writer = new RowWriter(client.table(BY_CLIENT), WRITES_IN_FLIGHT_MAX)) {
             Row row = nextGood(rows);
             while (row != null && System.nanoTime() - start < SAMPLE_NANOS) {
@@ -236,7 +237,7 @@ final class Demo {
         return written == 0 ? 0 : seconds * rowCount / written;
     }
 
-    private static @Nullable Row nextGood(RowSource rows) throws IOException {
+    static @Nullable Row nextGood(RowSource rows) throws IOException {
         try {
             return rows.next();
         } catch (BadRowException e) {

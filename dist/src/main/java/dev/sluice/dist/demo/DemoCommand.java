@@ -37,7 +37,7 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--hash-key",
             defaultValue = "hash_key",
             paramLabel = "COLUMN",
-            description = "Hash key column (default: ${DEFAULT-VALUE}).")
+            description = "Hash key column, or several separated by commas (default: ${DEFAULT-VALUE}).")
     private String hashKey;
 
     @Option(
@@ -53,6 +53,13 @@ public final class DemoCommand implements Callable<Integer> {
             paramLabel = "COLUMN",
             description = "Value column; * for the entire row (default: ${DEFAULT-VALUE}).")
     private String value;
+
+    @Option(
+            names = "--fields",
+            paramLabel = "COLUMNS",
+            description =
+                    "Store each of these comma-separated columns as a row; * for all but the hash key. Replaces --sort-key and --value.")
+    private @Nullable String fields;
 
     @Option(
             names = "--partitions",
@@ -74,10 +81,7 @@ public final class DemoCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--input " + file + ": the file does not exist or is not readable");
         }
-        Columns columns = new Columns(hashKey, sortKey, value, "");
-        if (columns.equals(new Columns("hash_key", "sort_key", "value", ""))) {
-            columns = Columns.DEFAULTS;
-        }
+        Columns columns = columns();
         try (DemoDirectory directory = DemoDirectory.create()) {
             Logging.toFile(directory.path().resolve("demo.log"));
             DemoInput rows = file == null
@@ -86,6 +90,22 @@ public final class DemoCommand implements Callable<Integer> {
             OneboxLayout layout = OneboxLayout.onFreePorts(directory.path().resolve("onebox"), 1, 3);
             layout.requireUsable();
             return new Demo(spec.commandLine().getOut(), layout, rows, partitions).run(directory, keep) ? 0 : 1;
+        }
+    }
+
+    private Columns columns() {
+        try {
+            if (fields != null) {
+                if (input == null) {
+                    throw new IllegalArgumentException("--fields requires --input");
+                }
+                boolean hasSortKey = spec.commandLine().getParseResult().hasMatchedOption("--sort-key");
+                return new Columns(hashKey, hasSortKey ? sortKey : "", value, "").withFields(fields);
+            }
+            Columns columns = new Columns(hashKey, sortKey, value, "");
+            return columns.equals(new Columns("hash_key", "sort_key", "value", "")) ? Columns.DEFAULTS : columns;
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
         }
     }
 }

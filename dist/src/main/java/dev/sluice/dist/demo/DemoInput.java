@@ -22,6 +22,11 @@ record DemoInput(Path file, Columns columns, String name) {
         return new DemoInput(file, Columns.DEFAULTS, "the names of all Unicode characters that this JDK knows");
     }
 
+    /** Opens the input as the rows that a client would write. */
+    RowSource openAsStored(boolean hasDuplicates) throws IOException {
+        return columns.fields().isEmpty() ? open() : new StoredFields(this, hasDuplicates);
+    }
+
     RowSource open() throws IOException {
         return RowReaders.openAll(List.of(file), Optional.empty(), new ReadOptions(columns, true), false);
     }

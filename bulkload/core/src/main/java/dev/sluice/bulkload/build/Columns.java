@@ -1,11 +1,14 @@
 package dev.sluice.bulkload.build;
 
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maps input columns or JSON fields to the parts of a row. A column is given by name or 1-based number; an empty string means none.
  *
- * @param hashKey required
+ * @param hashKey required; a comma-separated list of columns is joined with colons, unless the input has a column of that very name
  * @param sortKey if empty, sort keys are empty
  * @param value {@value #WHOLE_ROW} stores the entire input row as the value
  * @param ttlSeconds if empty, rows never expire
@@ -14,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param expireAt the column with expiry times, an alternative to {@code ttlSeconds}
  * @param isExpireAtRequired if false, an input need not have this column
  * @param delete the column that marks a row as the delete of its key; if empty, there are no deletes
+ * @param fields replaces {@code sortKey} and {@code value} unless it is empty: see {@link #withFields}
  */
 public record Columns(
         String hashKey,
@@ -24,7 +28,8 @@ public record Columns(
         boolean isTtlRequired,
         String expireAt,
         boolean isExpireAtRequired,
-        String delete) {
+        String delete,
+        String fields) {
     /** The column name that selects the entire input row. */
     public static final String WHOLE_ROW = "*";
 
@@ -36,12 +41,47 @@ public record Columns(
             new Columns("hash_key", "sort_key", "value", "ttl", false, false, EXPORTED_EXPIRE_AT, false);
 
     public Columns {
-        if (hashKey.isEmpty() || value.isEmpty()) {
+        if (hashKey.isEmpty() || (value.isEmpty() && fields.isEmpty())) {
             throw new IllegalArgumentException("the hash key column and the value column are required");
+        }
+        if (!fields.isEmpty() && !(sortKey.isEmpty() && value.isEmpty())) {
+            throw new IllegalArgumentException(
+                    "--fields cannot be combined with --sort-key or --value: the names of the fields are the sort keys");
+        }
+        if (!fields.isEmpty() && split(fields).contains("")) {
+            throw new IllegalArgumentException(
+                    "--fields=" + fields + ": has an empty name, expected columns separated by commas, or *");
+        }
+        if (Set.copyOf(split(fields)).size() < split(fields).size()) {
+            throw new IllegalArgumentException("--fields=" + fields + ": lists a column twice");
         }
         if (isTtlRequired && isExpireAtRequired && !ttlSeconds.isEmpty() && !expireAt.isEmpty()) {
             throw new IllegalArgumentException("--ttl and --expire-at cannot be combined: a row has one expiry");
         }
+    }
+
+    /** Creates a mapping that stores one row per record. */
+    public Columns(
+            String hashKey,
+            String sortKey,
+            String value,
+            String ttlSeconds,
+            boolean isSortKeyRequired,
+            boolean isTtlRequired,
+            String expireAt,
+            boolean isExpireAtRequired,
+            String delete) {
+        this(
+                hashKey,
+                sortKey,
+                value,
+                ttlSeconds,
+                isSortKeyRequired,
+                isTtlRequired,
+                expireAt,
+                isExpireAtRequired,
+                delete,
+                "");
     }
 
     /** Creates a mapping without deletes. */
@@ -91,7 +131,16 @@ public record Columns(
     public Columns withExpireAt(String column) {
         String ttl = isTtlRequired || column.isEmpty() ? ttlSeconds : "";
         return new Columns(
-                hashKey, sortKey, value, ttl, isSortKeyRequired, isTtlRequired, column, !column.isEmpty(), delete);
+                hashKey,
+                sortKey,
+                value,
+                ttl,
+                isSortKeyRequired,
+                isTtlRequired,
+                column,
+                !column.isEmpty(),
+                delete,
+                fields);
     }
 
     /** Returns this mapping with a required column that marks deletes. */
@@ -105,7 +154,54 @@ public record Columns(
                 isTtlRequired,
                 expireAt,
                 isExpireAtRequired,
-                column);
+                column,
+                fields);
+    }
+
+    /**
+     * Returns this mapping with one row per column, whose name is the sort key. A null stores no row.
+     *
+     * @param list comma-separated columns, or {@value #WHOLE_ROW} for all except those of the hash key, the expiry and the delete flag
+     */
+    public Columns withFields(String list) {
+        if (list.isEmpty()) {
+            throw new IllegalArgumentException("--fields is empty, expected columns separated by commas, or *");
+        }
+        return new Columns(
+                hashKey,
+                isSortKeyRequired ? sortKey : "",
+                value.equals(DEFAULTS.value) ? "" : value,
+                ttlSeconds,
+                false,
+                isTtlRequired,
+                expireAt,
+                isExpireAtRequired,
+                delete,
+                list);
+    }
+
+    public boolean hasAllFields() {
+        return fields.equals(WHOLE_ROW);
+    }
+
+    /** The columns that {@code fields} names; empty if it selects all. */
+    public List<String> listedFields() {
+        return fields.isEmpty() || hasAllFields() ? List.of() : split(fields);
+    }
+
+    /** The columns of the hash key, for an input that has no column named {@code hashKey}. */
+    public List<String> hashKeyParts() {
+        return split(hashKey);
+    }
+
+    /** A backslash makes a comma part of a name. */
+    private static List<String> split(String list) {
+        if (list.indexOf(',') < 0) {
+            return List.of(list);
+        }
+        return Arrays.stream(list.split("(?<!\\\\),", -1))
+                .map(name -> name.replace("\\,", ",").strip())
+                .toList();
     }
 
     /** False if the input may be a list of deletes, without the default value column. */

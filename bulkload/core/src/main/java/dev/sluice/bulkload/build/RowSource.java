@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A sequential reader of input rows. Not thread-safe. */
@@ -12,6 +14,15 @@ public interface RowSource extends AutoCloseable {
     /** The next row, or null at the end. After a {@link BadRowException} it can be called again. */
     @Nullable
     Row next() throws IOException, BadRowException;
+
+    /**
+     * Present if the source was opened {@linkplain Columns#withFields with fields}: the names that a delete removes, which are complete
+     * after the last row. The value of each row then holds all fields of a record, in a form that only a builder reads. A source that wraps
+     * another must forward this method.
+     */
+    default Optional<Set<String>> fieldNames() {
+        return Optional.empty();
+    }
 
     /** The 1-based line on which the last row started. */
     long line();

@@ -9,7 +9,6 @@ import dev.sluice.bulkload.rows.ChangedRows;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.RowCursor;
 import dev.sluice.bulkload.rows.RowDigest;
-import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstException;
 import dev.sluice.bulkload.sst.SstMerge;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -51,7 +50,7 @@ final class ChangesWriter {
 
     /** The sorted rows of a partition, which can be read several times. */
     interface Rows {
-        MergeCursor open() throws IOException;
+        RowSlices open() throws IOException;
     }
 
     ChangesWriter(
@@ -162,7 +161,7 @@ final class ChangesWriter {
 
         PartitionWriter.Written writeLayer(ParentPartition parent, RowCursor digests, String name)
                 throws IOException, StoppedException {
-            MergeCursor sorted = rows.open();
+            RowSlices sorted = rows.open();
             long keys = 0;
             long deletes = 0;
             long bytes = 0;
@@ -176,19 +175,19 @@ final class ChangesWriter {
                 });
                 while (sorted.next()) {
                     changed.add(sorted.key(), sorted.value());
-                    deletes += Tombstone.matches(sorted.value()) ? 1 : 0;
-                    bytes += sorted.key().length + sorted.value().length;
+                    deletes += sorted.isTombstone() ? 1 : 0;
+                    bytes += sorted.keyLength + sorted.valueLength;
                     if (parent.hasLayers()) {
                         parent.requireFewReplaced(changed.replacedBytes());
                         parent.requireLargerThan(changedBytes);
                     }
                     if (++keys % ROWS_BETWEEN_REPORTS == 0) {
                         stop.throwIfStopped();
-                        report(keys + sorted.duplicates());
+                        report(sorted.inputRows(keys));
                     }
                 }
                 changed.finish();
-                report(keys + sorted.duplicates());
+                report(sorted.inputRows(keys));
                 List<SstFile> files = newRows.finish().files();
                 Manifest manifest = parent.with(
                                 files, changedBytes, newKeys.finish().files(), keys - deletes, bytes)

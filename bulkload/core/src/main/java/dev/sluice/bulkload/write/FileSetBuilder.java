@@ -20,7 +20,6 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SetSignature;
-import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -68,13 +67,19 @@ public final class FileSetBuilder {
     private final MemoryPlan plan;
     private final int partitionCount;
     private final Optional<FileSetLocation> previous;
+    private final boolean deletesNulls;
 
     public FileSetBuilder(BlockStore store, FileSetLocation location, BuildOptions options) {
-        this(store, location, options, Optional.empty());
+        this(store, location, options, Optional.empty(), true);
     }
 
     private FileSetBuilder(
-            BlockStore store, FileSetLocation location, BuildOptions options, Optional<FileSetLocation> previous) {
+            BlockStore store,
+            FileSetLocation location,
+            BuildOptions options,
+            Optional<FileSetLocation> previous,
+            boolean deletesNulls) {
+        this.deletesNulls = deletesNulls;
         this.previous = previous;
         this.store = store;
         this.location = location;
@@ -88,7 +93,12 @@ public final class FileSetBuilder {
      * may be at this builder's location. If it is missing or unfit, the set is a full one, and {@link BuildResult#fullReason} says why.
      */
     public FileSetBuilder changesOnly(FileSetLocation previousSet) {
-        return new FileSetBuilder(store, location, options, Optional.of(previousSet));
+        return new FileSetBuilder(store, location, options, Optional.of(previousSet), deletesNulls);
+    }
+
+    /** Returns a builder that writes no deletes for the null fields of entities. Only a load of mode {@code merge} needs them. */
+    public FileSetBuilder withoutNullDeletes() {
+        return new FileSetBuilder(store, location, options, previous, false);
     }
 
     /**
@@ -223,7 +233,8 @@ public final class FileSetBuilder {
                 merge(() -> runs.mergeTo(runsMergedMax(Math.min(options.threads(), partitionCount)), stop));
             }
             meter.onPhase(Phase.WRITING);
-            BuildResult result = writeAll();
+            BuildResult result =
+                    writeAll(rows.fieldNames().map(EntityRows::allNull).orElse(null));
             buffer.requireSameFiles();
             set.commit(signedInfo(result.manifests()), result.manifests());
             meter.onPhase(Phase.DONE);
@@ -370,7 +381,8 @@ public final class FileSetBuilder {
             return options.threads() > partitionCount + partitionCount / 4 + 1 ? workers : null;
         }
 
-        private BuildResult writeAll() throws IOException, StoppedException {
+        /** @param deletedEntity null unless the rows are entities */
+        private BuildResult writeAll(byte @Nullable [] deletedEntity) throws IOException, StoppedException {
             String buildName = BuildName.of(options.nowWallMs());
             PartitionWriter writer = new PartitionWriter(set, buildName, options.sst(), temporary, meter);
             ChangesWriter changes =
@@ -380,12 +392,8 @@ public final class FileSetBuilder {
             List<PartitionWriter.Written> written = inParallel((partition, until) -> {
                 sort(partition);
                 return previous.isPresent()
-                        ? changes.write(partition, () -> sortedRows(partition), until)
-                        : writer.write(
-                                partition,
-                                runs.isEmpty() ? buffer.cursor(partition) : runs.slices(partition),
-                                helpers(),
-                                until);
+                        ? changes.write(partition, () -> sortedRows(partition, deletedEntity), until)
+                        : writer.write(partition, sortedRows(partition, deletedEntity), helpers(), until);
             });
             long rows = 0;
             long duplicates = droppedBySorts.sum() + runs.duplicates();
@@ -403,8 +411,9 @@ public final class FileSetBuilder {
                     changes.fullReason());
         }
 
-        private MergeCursor sortedRows(int partition) throws IOException {
-            return runs.isEmpty() ? new MergeCursor(List.of(buffer.cursor(partition))) : runs.cursor(partition);
+        private RowSlices sortedRows(int partition, byte @Nullable [] deletedEntity) throws IOException {
+            RowSlices rows = runs.isEmpty() ? buffer.cursor(partition) : runs.slices(partition);
+            return deletedEntity == null ? rows : new EntityRows(rows, deletedEntity, deletesNulls);
         }
 
         /** Runs the work for all partitions and returns the results in partition order. The first failure stops the rest. */

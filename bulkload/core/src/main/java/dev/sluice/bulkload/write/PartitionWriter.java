@@ -3,7 +3,6 @@ package dev.sluice.bulkload.write;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
-import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.bulkload.verify.Md5;
@@ -52,13 +51,13 @@ public final class PartitionWriter {
         try (Target target = new Target(partitionIndex, helpers)) {
             while (target.addSome(rows)) {
                 stop.throwIfStopped();
-                long done = target.rows() + rows.duplicates();
+                long done = rows.inputRows(target.rows());
                 meter.onRowsWritten(done - reported);
                 reported = done;
             }
             long deletes = target.deletes;
             Manifest manifest = target.finish().withDeletes(target.rows() - deletes, deletes);
-            meter.onRowsWritten(target.rows() + rows.duplicates() - reported);
+            meter.onRowsWritten(rows.inputRows(target.rows()) - reported);
             return new Written(manifest, target.rows() - deletes, rows.duplicates());
         }
     }
@@ -124,7 +123,7 @@ public final class PartitionWriter {
                 throw set.beforeCommit(e);
             }
             rows++;
-            if (row.valueLength == Tombstone.BYTES && Tombstone.matches(row.value())) {
+            if (row.isTombstone()) {
                 deletes++;
             }
         }

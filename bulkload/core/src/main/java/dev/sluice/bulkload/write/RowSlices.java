@@ -2,6 +2,7 @@ package dev.sluice.bulkload.write;
 
 import dev.sluice.bulkload.build.RowBytes;
 import dev.sluice.bulkload.rows.RowCursor;
+import dev.sluice.bulkload.rows.Tombstone;
 import java.util.Arrays;
 
 /** A cursor that shows each row in place, in the layout of {@link RowBytes} and with its value. The next move invalidates the row. */
@@ -33,6 +34,15 @@ abstract class RowSlices implements RowCursor {
     /** The number of duplicates that this cursor has dropped so far. */
     long duplicates() {
         return 0;
+    }
+
+    /** The number of input rows that this cursor has consumed in order to show the given number of rows. */
+    long inputRows(long rowsShown) {
+        return rowsShown + duplicates();
+    }
+
+    final boolean isTombstone() {
+        return valueLength == Tombstone.BYTES && Tombstone.matches(value());
     }
 
     @Override

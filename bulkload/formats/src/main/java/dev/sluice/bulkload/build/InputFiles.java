@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,11 @@ public final class InputFiles implements BlockSource {
     @Override
     public @Nullable RowBlock nextBlock(BlockReading reading) throws IOException {
         return delegate.nextBlock(reading);
+    }
+
+    @Override
+    public Optional<Set<String>> fieldNames() {
+        return delegate.fieldNames();
     }
 
     @Override

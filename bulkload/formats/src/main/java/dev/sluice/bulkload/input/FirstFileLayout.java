@@ -54,7 +54,10 @@ record FirstFileLayout(
             }
             boolean isCounted = !form.names().isEmpty()
                     && !ColumnName.isSimilar(
-                            form.names().get(hashKey), options.columns().hashKey());
+                            form.names().get(hashKey), options.columns().hashKey())
+                    && !ColumnName.isSimilar(
+                            form.names().get(hashKey),
+                            options.columns().hashKeyParts().get(0));
             return new FirstFileLayout(form.records(), form.columnCount(), form.names(), hashKey, isCounted);
         }
     }

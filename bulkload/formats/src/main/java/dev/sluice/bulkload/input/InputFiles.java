@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -176,6 +177,11 @@ final class InputFiles implements BlockSource {
             }
         }
         return false;
+    }
+
+    @Override
+    public Optional<Set<String>> fieldNames() {
+        return findings.fieldNames(options.columns());
     }
 
     @Override

@@ -8,11 +8,13 @@ import dev.sluice.bulkload.input.ParquetInput.Selection;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.CellRows;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.work.Futures;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +46,7 @@ final class ParquetBatches {
 
     private final ParquetInput.Batches batches;
     private final List<Selection> selections;
+    private final ParquetRecord record;
     private final byte[] directoryFields;
     private final boolean isExpireAt;
     private final BlockReading reading;
@@ -54,8 +57,8 @@ final class ParquetBatches {
 
     sealed interface Part {}
 
-    /** @param present has the bit of each selection that is not null in some row */
-    record Block(RowBlock rows, int present) implements Part {}
+    /** @param present the selections that are not null in some row */
+    record Block(RowBlock rows, BitSet present) implements Part {}
 
     /** @param failure why the values from some selection on are missing */
     record SlowRow(List<byte @Nullable []> values, @Nullable BadRowException failure) implements Part {}
@@ -67,12 +70,14 @@ final class ParquetBatches {
     ParquetBatches(
             ParquetInput input,
             List<Selection> selections,
+            ParquetRecord record,
             byte[] directoryFields,
             boolean isExpireAt,
             BlockReading reading,
             ExpiryParser expiry) {
         this.batches = input.batches(reading);
         this.selections = selections;
+        this.record = record;
         this.directoryFields = directoryFields;
         this.isExpireAt = isExpireAt;
         this.reading = reading;
@@ -139,8 +144,10 @@ final class ParquetBatches {
         final Deque<Part> parts = new ArrayDeque<>();
         long rowsDone;
         long bytesDone;
-        private final Cell[] cells = new Cell[ENCODINGS + 1];
+        private final Cell[] cells = new Cell[selections.size()];
+        private final RecordCells composed = new RecordCells();
         private final Cell joined = new Cell();
+        private final boolean[] present = new boolean[cells.length];
 
         Task(Batch batch) {
             this.batch = batch;
@@ -169,17 +176,22 @@ final class ParquetBatches {
         /** Adds the rows up to the first that needs the slow path, and then that one. */
         private void fillBlock(long bytesMax) throws IOException {
             RowBlock block = new RowBlock(null, reading.partitionCount(), reading.sliceBytes());
-            int present = 0;
             SlowRow slow = null;
             try {
                 while (slow == null && rowsDone < batch.rowCount() && bytesDone < bytesMax) {
                     slow = addRow(block);
-                    present |= slow == null ? bit(SORT_KEY) | bit(EXPIRY) | bit(DELETE) : 0;
+                    if (slow == null) {
+                        notePresent();
+                    }
                     rowsDone++;
                 }
             } finally {
                 if (block.trimmed().rows() > 0) {
-                    parts.add(new Block(block, present));
+                    BitSet found = new BitSet();
+                    for (int i = 0; i < present.length; i++) {
+                        found.set(i, present[i]);
+                    }
+                    parts.add(new Block(block, found));
                 }
             }
             if (slow != null) {
@@ -187,8 +199,14 @@ final class ParquetBatches {
             }
         }
 
-        private int bit(int selection) {
-            return cells[selection].isNull ? 0 : 1 << selection;
+        private void notePresent() {
+            for (int i = 0; i < cells.length; i++) {
+                present[i] |= !cells[i].isNull;
+            }
+        }
+
+        private Cell cell(int selection) {
+            return cells[selection];
         }
 
         private @Nullable SlowRow addRow(RowBlock block) throws IOException {
@@ -197,12 +215,14 @@ final class ParquetBatches {
             } catch (BadRowException e) {
                 return slowRow(e);
             }
-            Cell value = value();
+            Cell hashKey =
+                    record.hashKeys().size() == 1 ? cells[HASH_KEY] : composed.hashKey(record.hashKeys(), this::cell);
+            Cell value = record.fields().isEmpty() ? value() : composed.entity(record.fields(), this::cell);
             if (batch.firstRow() + rowsDone == 0
                     || cells[ENCODINGS].length > 0
                     || !rows.add(
                             block,
-                            cells[HASH_KEY],
+                            hashKey,
                             cells[SORT_KEY],
                             value,
                             RowBlock.NOT_IN_FILE,
@@ -211,7 +231,7 @@ final class ParquetBatches {
                             cells[DELETE])) {
                 return slowRow(null);
             }
-            bytesDone += ROW_OVERHEAD_BYTES + cells[HASH_KEY].length + cells[SORT_KEY].length + value.length;
+            bytesDone += ROW_OVERHEAD_BYTES + hashKey.length + cells[SORT_KEY].length + value.length;
             return null;
         }
 

@@ -35,13 +35,16 @@ final class ParquetColumns {
         this.directories = context.directories().without(row.fieldNames());
         this.names = new ArrayList<>(directories.appendedTo(row.fieldNames()));
         Columns wanted = context.columns();
-        for (String path : List.of(
+        List<String> paths = new ArrayList<>(List.of(
                 wanted.hashKey(),
                 wanted.sortKey(),
                 wanted.value(),
                 wanted.ttlSeconds(),
                 wanted.expireAt(),
-                wanted.delete())) {
+                wanted.delete()));
+        paths.addAll(wanted.hashKeyParts());
+        paths.addAll(wanted.listedFields());
+        for (String path : paths) {
             if (path.contains(".") && !names.contains(path)) {
                 addNested(path);
             }
@@ -50,6 +53,11 @@ final class ParquetColumns {
 
     List<String> names() {
         return names;
+    }
+
+    /** Resolves the options. The nested fields that they name are no columns for {@code --fields='*'}. */
+    ColumnIndexes indexes(Columns wanted) throws IOException {
+        return ColumnIndexes.named(wanted, names, names.size() - nested.size());
     }
 
     boolean isMapEntry(int index) {
@@ -81,9 +89,8 @@ final class ParquetColumns {
         if (isInFile(index)) {
             return column(index).select(form);
         }
-        byte[] constant = index == ColumnIndexes.NONE
-                ? null
-                : directories.columns().get(index - ownCount).bytes();
+        byte[] constant =
+                index < 0 ? null : directories.columns().get(index - ownCount).bytes();
         return new Selection() {
             @Override
             public byte @Nullable [] value() {

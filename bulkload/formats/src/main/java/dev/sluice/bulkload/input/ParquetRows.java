@@ -3,7 +3,6 @@ package dev.sluice.bulkload.input;
 import static dev.sluice.bulkload.input.ParquetBatches.DELETE;
 import static dev.sluice.bulkload.input.ParquetBatches.ENCODINGS;
 import static dev.sluice.bulkload.input.ParquetBatches.EXPIRY;
-import static dev.sluice.bulkload.input.ParquetBatches.HASH_KEY;
 import static dev.sluice.bulkload.input.ParquetBatches.SORT_KEY;
 import static dev.sluice.bulkload.input.ParquetBatches.VALUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -18,21 +17,28 @@ import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.ParquetInput.Form;
+import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DeleteFlag;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.Field;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.RecordCells;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -47,13 +53,16 @@ final class ParquetRows implements BlockSource {
     private final ParquetInput input;
     private final ParquetColumns columns;
     private final ColumnIndexes indexes;
+    private final ParquetRecord record;
+    private final RecordCells cells = new RecordCells();
+    private final ReadContext context;
 
     /** In the order of the indexes that {@link ParquetBatches} defines. */
     private final List<ParquetInput.Selection> selections;
 
     private final byte[] directoryFields;
     private final AtomicReference<Path> temporaryDirectory;
-    private final List<byte @Nullable []> values = Arrays.asList(new byte[ENCODINGS + 1][]);
+    private final List<byte @Nullable []> values;
     private @Nullable ParquetBatches batches;
 
     /** The part that has the next row, once it has been fetched. */
@@ -61,8 +70,8 @@ final class ParquetRows implements BlockSource {
 
     private long line;
 
-    /** Has the bit of each selection that was not null in some row. */
-    private int present;
+    /** The selections that were not null in some row. */
+    private final BitSet present = new BitSet();
 
     static RowSource open(Path file, ReadContext context) throws IOException {
         if (PLUGIN == null) {
@@ -115,23 +124,34 @@ final class ParquetRows implements BlockSource {
         this.input = input;
         this.temporaryDirectory = temporaryDirectory;
         this.expiryParser = context.expiry();
+        this.context = context;
         try {
             this.columns = new ParquetColumns(input.row(), context);
-            this.indexes = ColumnIndexes.named(context.columns(), columns.names());
+            this.indexes = columns.indexes(context.columns());
             int declared = columns.names().indexOf(CellEncoding.COLUMN);
-            this.selections = List.of(
+            this.record = ParquetRecord.of(indexes, declared);
+            this.selections = new ArrayList<>(List.of(
                     columns.selectKey(indexes.hashKey(), "hash key", "--hash-key"),
                     columns.selectKey(indexes.sortKey(), "sort key", "--sort-key"),
                     columns.select(indexes.value(), Form.STORED),
                     columns.select(indexes.ttl(), indexes.isExpireAt() ? Form.EXPIRY_TIME : Form.TTL),
                     columns.selectKey(indexes.delete(), "delete flag", "--delete"),
-                    columns.select(declared < 0 ? ColumnIndexes.NONE : declared, Form.STORED));
+                    columns.select(declared < 0 ? ColumnIndexes.NONE : declared, Form.STORED)));
+            for (int i = selections.size(); i < record.columns().size(); i++) {
+                int column = record.columns().get(i);
+                selections.add(
+                        record.hashKeys().contains(i)
+                                ? columns.selectKey(column, "hash key", "--hash-key")
+                                : columns.select(column, Form.STORED));
+            }
             this.directoryFields = columns.directoryFields(indexes.value());
         } catch (IOException e) {
             try (ParquetInput ignored = input) {
                 throw failure(file, e);
             }
         }
+        this.values = Arrays.asList(new byte[selections.size()][]);
+        context.findings().onStoredFields(context.columns(), indexes.fieldNames(context.columns()));
         if (indexes.ttl() == ColumnIndexes.NONE && !context.columns().expireAt().isEmpty()) {
             expiryParser.onNoExpiryColumn(columns.names());
         } else if (indexes.isExpireAt() && columns.lacksTimeZone(indexes.ttl())) {
@@ -142,6 +162,11 @@ final class ParquetRows implements BlockSource {
     @Override
     public void useTemporaryDirectory(Path directory) {
         temporaryDirectory.set(directory);
+    }
+
+    @Override
+    public Optional<Set<String>> fieldNames() {
+        return context.findings().fieldNames(context.columns());
     }
 
     @Override
@@ -157,8 +182,8 @@ final class ParquetRows implements BlockSource {
     @Override
     public void prepare(BlockReading reading) {
         if (batches == null && line == 0) {
-            batches =
-                    new ParquetBatches(input, selections, directoryFields, indexes.isExpireAt(), reading, expiryParser);
+            batches = new ParquetBatches(
+                    input, selections, record, directoryFields, indexes.isExpireAt(), reading, expiryParser);
         }
     }
 
@@ -170,7 +195,7 @@ final class ParquetRows implements BlockSource {
         }
         part = null;
         line += block.rows().rows();
-        present |= block.present();
+        present.or(block.present());
         return block.rows();
     }
 
@@ -180,14 +205,19 @@ final class ParquetRows implements BlockSource {
             requireFound(SORT_KEY, indexes.sortKey());
             requireFound(EXPIRY, indexes.ttl());
             requireFound(DELETE, indexes.delete());
+            for (Field<Integer> field : record.fields()) {
+                requireFound(field.source(), record.columns().get(field.source()));
+            }
             return null;
         }
-        byte[] hash = decoded(HASH_KEY, indexes.hashKey());
+        byte[] hash = cells.hashKey(record.hashKeys(), this::decodedCell).copy();
         byte[] sort = decoded(SORT_KEY, indexes.sortKey());
         byte[] expiryText = values.get(EXPIRY);
         byte[] flag = values.get(DELETE);
         for (int i = 0; i < values.size(); i++) {
-            present |= values.get(i) == null ? 0 : 1 << i;
+            if (values.get(i) != null) {
+                present.set(i);
+            }
         }
         if (DeleteFlag.isSet(line, flag)) {
             return DeleteFlag.row(expiryParser, line, hash, sort);
@@ -195,7 +225,9 @@ final class ParquetRows implements BlockSource {
         if (indexes.value() == ColumnIndexes.NONE) {
             throw DeleteFlag.noValue(line);
         }
-        byte[] bytes = decoded(VALUE, indexes.value());
+        byte[] bytes = indexes.value() == ColumnIndexes.FIELDS
+                ? cells.entity(record.fields(), this::decodedCell).copy()
+                : decoded(VALUE, indexes.value());
         if (bytes == null) {
             throw new BadRowException(
                     line,
@@ -219,10 +251,9 @@ final class ParquetRows implements BlockSource {
             return wholeRow;
         }
         ObjectNode row = JsonNodeFactory.instance.objectNode();
-        List<Integer> places =
-                List.of(indexes.hashKey(), indexes.sortKey(), indexes.value(), indexes.ttl(), indexes.delete());
+        List<Integer> places = record.columns();
         for (int i = 0; i < places.size(); i++) {
-            if (places.get(i) >= 0) {
+            if (places.get(i) >= 0 && i != ENCODINGS) {
                 byte[] bytes = values.get(i);
                 row.put(columns.names().get(places.get(i)), bytes == null ? null : text(bytes));
             }
@@ -314,6 +345,10 @@ final class ParquetRows implements BlockSource {
         }
     }
 
+    private Cell decodedCell(int selection) throws BadRowException {
+        return Cell.of(decoded(selection, record.columns().get(selection)));
+    }
+
     /** A text export keeps its encoded cells when another tool converts it to Parquet. */
     private byte @Nullable [] decoded(int selection, int index) throws BadRowException {
         byte[] cell = values.get(selection);
@@ -327,7 +362,7 @@ final class ParquetRows implements BlockSource {
 
     /** The schema does not list the keys of a map, so a misspelled one shows only at the end. */
     private void requireFound(int selection, int index) throws IOException {
-        if ((present & 1 << selection) == 0 && line > 0 && columns.isMapEntry(index)) {
+        if (!present.get(selection) && line > 0 && columns.isMapEntry(index)) {
             throw new IOException("no row has " + columns.names().get(index) + ": check the spelling of the map key");
         }
     }

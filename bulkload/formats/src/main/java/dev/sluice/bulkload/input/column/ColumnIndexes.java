@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input.column;
 
+import dev.sluice.bulkload.build.CellEncoding;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
@@ -13,17 +14,37 @@ import java.util.Map;
  * The columns that hold the keys, the value, the expiry and the delete flag: each a 0-based index, {@link #NONE} or {@link #WHOLE_ROW}.
  *
  * @param isExpireAt true if the column {@code ttl} holds expiry times instead of lifetimes
+ * @param hashKeys the columns that are joined to the hash key; usually one
+ * @param fields sorted by name; empty unless {@code value} is {@link #FIELDS}
  */
-public record ColumnIndexes(int hashKey, int sortKey, int value, int ttl, boolean isExpireAt, int delete) {
+public record ColumnIndexes(
+        List<Integer> hashKeys,
+        int sortKey,
+        int value,
+        int ttl,
+        boolean isExpireAt,
+        int delete,
+        List<Field<Integer>> fields) {
     public static final int NONE = -1;
     public static final int WHOLE_ROW = -2;
+    public static final int FIELDS = -3;
     public static final String NO_HEADER_ADVICE = "; if this line is data rather than a header, use --no-header";
 
     public static final int NAMES_SHOWN_MAX = 20;
 
+    /** The first column of the hash key. */
+    public int hashKey() {
+        return hashKeys.get(0);
+    }
+
+    /** Whether several columns make up the hash key or the value. */
+    public boolean isComposite() {
+        return hashKeys.size() > 1 || value == FIELDS;
+    }
+
     /** Resolves the columns against a header. */
     public static ColumnIndexes named(Columns columns, List<String> names) throws IOException {
-        return of(columns, names, names.size());
+        return named(columns, names, names.size());
     }
 
     /** Resolves the columns without a header: by number, or by default in the order hash key, [sort key,] value[, TTL]. */
@@ -37,11 +58,22 @@ public record ColumnIndexes(int hashKey, int sortKey, int value, int ttl, boolea
                     + " and the hash key and value columns are not specified: specify their numbers, e.g."
                     + " --hash-key=1 --value=2");
         }
-        return new ColumnIndexes(0, count > 2 ? 1 : NONE, count > 2 ? 2 : 1, count > 3 ? 3 : NONE, false, NONE);
+        return new ColumnIndexes(
+                List.of(0), count > 2 ? 1 : NONE, count > 2 ? 2 : 1, count > 3 ? 3 : NONE, false, NONE, List.of());
     }
 
-    private static ColumnIndexes of(Columns columns, List<String> names, int count) throws IOException {
-        int hashKey = require(names, count, columns.hashKey(), "hash key", "--hash-key");
+    /** Resolves the columns against names of which the first {@code topLevelCount} are columns, and the others paths into those. */
+    public static ColumnIndexes named(Columns columns, List<String> names, int topLevelCount) throws IOException {
+        int count = names.size();
+        List<Integer> hashKeys = new ArrayList<>();
+        boolean isOneColumn = byName(names, columns.hashKey(), "--hash-key") != NONE;
+        for (String part : isOneColumn ? List.of(columns.hashKey()) : columns.hashKeyParts()) {
+            if (part.isEmpty()) {
+                throw new IOException("--hash-key=" + columns.hashKey()
+                        + ": has an empty name, expected columns separated by commas");
+            }
+            hashKeys.add(require(names, count, part, "hash key", "--hash-key"));
+        }
         int sortKey = find(names, count, columns.sortKey(), columns.isSortKeyRequired(), "sort key", "--sort-key");
         int value = columns.value().equals(Columns.WHOLE_ROW)
                 ? WHOLE_ROW
@@ -53,7 +85,71 @@ public record ColumnIndexes(int hashKey, int sortKey, int value, int ttl, boolea
         if (ttl != NONE && expireAt != NONE) {
             throw new UnclearHeaderException(bothExpiries(columns));
         }
-        return new ColumnIndexes(hashKey, sortKey, value, Math.max(ttl, expireAt), expireAt != NONE, delete);
+        int expiry = Math.max(ttl, expireAt);
+        List<Integer> used = new ArrayList<>(hashKeys);
+        used.addAll(List.of(expiry, delete, names.indexOf(CellEncoding.COLUMN)));
+        List<Field<Integer>> fields = columns.hasAllFields()
+                ? otherFields(names.subList(0, topLevelCount), used)
+                : listedFields(columns, names);
+        return new ColumnIndexes(
+                hashKeys,
+                sortKey,
+                fields.isEmpty() ? value : FIELDS,
+                expiry,
+                expireAt != NONE,
+                delete,
+                distinct(fields));
+    }
+
+    private static List<Field<Integer>> otherFields(List<String> names, List<Integer> used) throws IOException {
+        List<Field<Integer>> fields = new ArrayList<>();
+        for (int i = 0; i < names.size(); i++) {
+            if (!used.contains(i)) {
+                fields.add(new Field<>(nameOrNumber(names, i), i));
+            }
+        }
+        if (fields.isEmpty()) {
+            throw new IOException(
+                    "--fields='*' selects nothing, because the input has only the columns of the hash key, the expiry and the delete flag: list the fields by name");
+        }
+        return fields;
+    }
+
+    /** Returns no fields for a list of deletes, which needs none of their columns. */
+    private static List<Field<Integer>> listedFields(Columns columns, List<String> names) throws IOException {
+        boolean isListOfDeletes = !columns.delete().isEmpty();
+        for (String column : columns.listedFields()) {
+            isListOfDeletes &= !isNumber(column) && byName(names, column, "--fields") == NONE;
+        }
+        List<Field<Integer>> fields = new ArrayList<>();
+        for (String column : isListOfDeletes ? List.<String>of() : columns.listedFields()) {
+            int index = require(names, names.size(), column, "fields", "--fields");
+            fields.add(new Field<>(isNumber(column) ? nameOrNumber(names, index) : column, index));
+        }
+        return fields;
+    }
+
+    private static String nameOrNumber(List<String> names, int index) {
+        return names.get(index).isEmpty() ? Integer.toString(index + 1) : names.get(index);
+    }
+
+    private static List<Field<Integer>> distinct(List<Field<Integer>> fields) throws IOException {
+        List<Field<Integer>> sorted = fields.isEmpty() ? fields : Field.sorted(fields);
+        for (int i = 1; i < sorted.size(); i++) {
+            Field<Integer> first = sorted.get(i - 1);
+            if (first.name().equals(sorted.get(i).name())) {
+                throw new UnclearHeaderException("columns " + (first.source() + 1) + " and "
+                        + (sorted.get(i).source() + 1)
+                        + " would both be the field " + ColumnName.formatForMessage(first.name())
+                        + ": rename one, or list the columns to keep by number in --fields");
+            }
+        }
+        return sorted;
+    }
+
+    /** The names of the fields that a delete removes. */
+    public List<String> fieldNames(Columns columns) {
+        return value == FIELDS ? Field.names(fields) : columns.listedFields();
     }
 
     public static String bothExpiries(Columns columns) {
@@ -64,9 +160,17 @@ public record ColumnIndexes(int hashKey, int sortKey, int value, int ttl, boolea
     /** Describes the mapping for {@link dev.sluice.bulkload.build.RowSource#description}. Columns without a name are shown by number. */
     public Map<String, String> describe(List<String> names) {
         Map<String, String> mapping = new LinkedHashMap<>();
-        mapping.put("hash key", describe(names, hashKey));
-        mapping.put("sort key", describe(names, sortKey));
-        mapping.put("value", describe(names, value));
+        List<String> parts = new ArrayList<>();
+        for (int part : hashKeys) {
+            parts.add(describe(names, part));
+        }
+        mapping.put("hash key", String.join(" : ", parts));
+        if (value == FIELDS) {
+            mapping.put("fields", formatForMessage(Field.names(fields)));
+        } else {
+            mapping.put("sort key", describe(names, sortKey));
+            mapping.put("value", describe(names, value));
+        }
         mapping.put(isExpireAt ? "expire at" : "ttl", describe(names, ttl));
         if (delete != NONE) {
             mapping.put("delete", describe(names, delete));

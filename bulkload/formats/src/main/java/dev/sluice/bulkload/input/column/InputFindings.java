@@ -1,15 +1,22 @@
 package dev.sluice.bulkload.input.column;
 
+import dev.sluice.bulkload.build.Columns;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** What only all files of a build together reveal: warnings, and selected JSON fields that no row has. */
 public final class InputFindings {
+    /** Each delete becomes one row per name. */
+    private static final int DELETED_FIELDS_MAX = 65_536;
+
+    private final Set<String> fieldNames = new HashSet<>();
     private final Map<String, String> warnings = new LinkedHashMap<>();
     private final Map<String, String> expectedFields = new LinkedHashMap<>();
     private final Set<String> seenFields = new HashSet<>();
@@ -34,7 +41,23 @@ public final class InputFindings {
         seenFields.add(field);
     }
 
+    /** Reports fields that records store. Only deletes need the names, which vary without bound in some JSON. */
+    public void onStoredFields(Columns columns, Collection<String> names) {
+        if (!columns.delete().isEmpty() && fieldNames.size() <= DELETED_FIELDS_MAX) {
+            fieldNames.addAll(names);
+        }
+    }
+
+    /** The result of {@link dev.sluice.bulkload.build.RowSource#fieldNames}. */
+    public Optional<Set<String>> fieldNames(Columns columns) {
+        return columns.fields().isEmpty() ? Optional.empty() : Optional.of(Set.copyOf(fieldNames));
+    }
+
     public void requireExpectedFields() throws IOException {
+        if (fieldNames.size() > DELETED_FIELDS_MAX) {
+            throw new IOException("the input has more than " + DELETED_FIELDS_MAX
+                    + " different fields, and each delete would remove them all: list the fields in --fields");
+        }
         for (Map.Entry<String, String> expected : expectedFields.entrySet()) {
             if (!seenFields.contains(expected.getKey())) {
                 throw new IOException(expected.getValue());

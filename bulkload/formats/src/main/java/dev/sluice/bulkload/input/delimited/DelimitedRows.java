@@ -10,9 +10,11 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DeleteFlag;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.input.text.ByteSearch;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
@@ -23,6 +25,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +47,7 @@ public final class DelimitedRows implements BlockSource {
     private final boolean isSure;
     private final ReadOptions options;
     private final ReadContext context;
+    private final RecordCells cells = new RecordCells();
     private byte @Nullable [] firstOfHeader;
     private BooleanSupplier isHeader = () -> false;
 
@@ -79,6 +84,7 @@ public final class DelimitedRows implements BlockSource {
         }
         if (!hasBegun) {
             hasBegun = true;
+            context.findings().onStoredFields(options.columns(), known.places().fieldNames(options.columns()));
             if (known.places().ttl() == ColumnIndexes.NONE
                     && !options.columns().expireAt().isEmpty()) {
                 context.expiry().onNoExpiryColumn(known.names());
@@ -107,7 +113,10 @@ public final class DelimitedRows implements BlockSource {
                             + " --max-errors=1 to skip it; if it is data, move it further down");
         }
         ColumnIndexes places = known.places();
-        byte[] hashKey = fields.field(places.hashKey());
+        byte[] hashKey = places.isComposite()
+                ? cells.hashKey(places.hashKeys(), column -> Cell.of(fields.field(column)))
+                        .copy()
+                : fields.field(places.hashKey());
         byte[] sortKey = fields.field(places.sortKey());
         if (DeleteFlag.isSet(line(), fields.field(places.delete()))) {
             return DeleteFlag.row(context.expiry(), line(), hashKey, sortKey);
@@ -115,7 +124,10 @@ public final class DelimitedRows implements BlockSource {
         if (places.value() == ColumnIndexes.NONE) {
             throw DeleteFlag.noValue(line());
         }
-        byte[] value = fields.field(places.value());
+        byte[] value = places.value() == ColumnIndexes.FIELDS
+                ? cells.entity(places.fields(), column -> Cell.of(fields.nullableField(column)))
+                        .copy()
+                : fields.field(places.value());
         byte[] expiry = fields.field(places.ttl());
         return context.expiry()
                 .row(
@@ -176,6 +188,11 @@ public final class DelimitedRows implements BlockSource {
             LOG.debug("every row is bad, and will be reported", e);
             maySlice = false;
         }
+    }
+
+    @Override
+    public Optional<Set<String>> fieldNames() {
+        return context.findings().fieldNames(context.columns());
     }
 
     @Override

@@ -6,10 +6,13 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowExpiry;
+import dev.sluice.bulkload.input.column.Cell;
+import dev.sluice.bulkload.input.column.CellRows;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DeleteFlag;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.input.text.ByteOrderMark;
 import dev.sluice.bulkload.input.text.ByteSearch;
 import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
@@ -33,8 +36,11 @@ final class FastLineParser implements SliceParser {
     private final boolean isUnsureOfQuotes;
     private final boolean hasEscapes;
     private final boolean mayHaveEscapes;
+    private final boolean isEmptyNull;
+    private final List<DirectoryColumns.Column> directories;
     private final int columnCount;
     private final ColumnIndexes places;
+    private final int hashKey;
     private final byte @Nullable [] firstOfHeader;
     private final byte[] rowSuffix;
     private final BlockReading reading;
@@ -61,18 +67,20 @@ final class FastLineParser implements SliceParser {
         this.isUnsureOfQuotes = decoder.isUnsureOfQuotes();
         this.hasEscapes = decoder.hasEscapes();
         this.mayHaveEscapes = decoder.mayHaveEscapes();
+        this.isEmptyNull = decoder.isEmptyNull();
         this.columnCount = form.columnCount();
         this.places = form.places();
         this.firstOfHeader = firstOfHeader;
         this.rowSuffix = places.value() == ColumnIndexes.WHOLE_ROW ? decoder.directoryFields() : EMPTY;
         this.reading = reading;
-        List<DirectoryColumns.Column> directories = form.directories().columns();
+        this.directories = form.directories().columns();
         this.constants = new byte[directories.size() + 2][];
         for (int i = 0; i < constants.length; i++) {
-            // Null and empty differ only in the hash key, where both take the slow path.
+            // Null and empty differ only in composite records. In a plain hash key, both take the slow path.
             byte[] constant = i < directories.size() ? directories.get(i).bytes() : null;
             constants[i] = constant == null ? EMPTY : constant;
         }
+        this.hashKey = places.hashKey();
         this.sortKey = fieldOf(places.sortKey());
         this.value = fieldOf(places.value());
         this.ttl = fieldOf(places.ttl());
@@ -144,6 +152,7 @@ final class FastLineParser implements SliceParser {
         private final RowBlock block;
         private final FieldSplitter fields;
         private final ExpiryParser seen = new ExpiryParser();
+        private final @Nullable Composite composite = places.isComposite() ? new Composite() : null;
         private long lines;
 
         /** From the current record up to this index, the text is ASCII without backslashes. */
@@ -175,7 +184,7 @@ final class FastLineParser implements SliceParser {
                 fields.setToRecord(value, record, rowSuffix);
             }
             try {
-                if (!addRow()) {
+                if (!(composite == null ? addRow() : composite.addRow())) {
                     return REFUSED;
                 }
             } catch (BadRowException e) {
@@ -187,7 +196,6 @@ final class FastLineParser implements SliceParser {
         }
 
         private boolean addRow() throws BadRowException {
-            int hashKey = places.hashKey();
             int hashKeyLength = fields.length(hashKey);
             long rowBytes = (long) StoredKey.PREFIX_BYTES
                     + hashKeyLength
@@ -250,7 +258,7 @@ final class FastLineParser implements SliceParser {
 
         /** Whether the record may be a blank row or a repeated header. */
         private boolean mayBeSkipped() {
-            int filled = places.hashKey() < columnCount ? places.hashKey() : 0;
+            int filled = hashKey < columnCount ? hashKey : 0;
             if (fields.length(filled) == 0) {
                 return true;
             }
@@ -280,11 +288,12 @@ final class FastLineParser implements SliceParser {
                 return true;
             }
             return !hasEscapes
-                    && isLiteral(places.hashKey())
+                    && isLiteral(hashKey)
                     && isLiteral(sortKey)
                     && isLiteral(value)
                     && isLiteral(ttl)
-                    && isLiteral(delete);
+                    && isLiteral(delete)
+                    && (composite == null || composite.hasLiteralColumns());
         }
 
         private boolean isLiteral(int field) {
@@ -297,6 +306,60 @@ final class FastLineParser implements SliceParser {
         private byte[] copy(int field) {
             int start = fields.start(field);
             return Arrays.copyOfRange(fields.array(field), start, start + fields.length(field));
+        }
+
+        /** Adds the records that have a joined hash key or fields. */
+        private final class Composite {
+            private final CellRows rows = new CellRows(reading, seen);
+            private final RecordCells cells = new RecordCells();
+            private final Cell column = new Cell();
+            private final Cell sortKeyCell = new Cell();
+            private final Cell expiryCell = new Cell();
+            private final Cell deleteCell = new Cell();
+
+            boolean addRow() {
+                Cell key = cells.hashKey(places.hashKeys(), this::keyPart);
+                Cell content = places.value() == ColumnIndexes.FIELDS
+                        ? cells.entity(places.fields(), this::field)
+                        : read(value, column);
+                if (places.value() == ColumnIndexes.NONE) {
+                    content.setNull();
+                }
+                return rows.add(
+                        block,
+                        key,
+                        read(sortKey, sortKeyCell),
+                        content,
+                        RowBlock.NOT_IN_FILE,
+                        read(ttl, expiryCell),
+                        places.isExpireAt(),
+                        read(delete, deleteCell));
+            }
+
+            boolean hasLiteralColumns() {
+                return places.hashKeys().stream().allMatch(Reader.this::isLiteral)
+                        && places.fields().stream().allMatch(field -> isLiteral(field.source()));
+            }
+
+            private Cell keyPart(int index) {
+                read(index, column);
+                if (index >= columnCount && directories.get(index - columnCount).value() == null) {
+                    column.setNull();
+                }
+                return column;
+            }
+
+            private Cell field(int index) {
+                if (keyPart(index).length == 0 && isEmptyNull && index < columnCount && !fields.isQuoted(index)) {
+                    column.setNull();
+                }
+                return column;
+            }
+
+            private Cell read(int index, Cell into) {
+                into.set(fields.array(index), fields.start(index), fields.length(index));
+                return into;
+            }
         }
     }
 }

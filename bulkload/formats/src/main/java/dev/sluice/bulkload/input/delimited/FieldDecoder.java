@@ -99,6 +99,20 @@ final class FieldDecoder {
         return options.hasBytea() ? PostgresCopyDecoder.bytea(field, reader.line()) : field;
     }
 
+    /** Returns a column as {@link #field} does, but also null where {@link #isEmptyNull} says so. */
+    byte @Nullable [] nullableField(int index) throws BadRowException {
+        boolean isNull = isEmptyNull()
+                && index < layout.columnCount()
+                && !reader.isInQuotes(index)
+                && reader.field(index).length == 0;
+        return isNull ? null : field(index);
+    }
+
+    /** Whether an empty field without quotes is a null, as it is in the CSV of PostgreSQL, DuckDB and Spark. */
+    boolean isEmptyNull() {
+        return format == RowFormat.CSV || format == RowFormat.TSV;
+    }
+
     /** Detects a space before a quote. A writer that quotes fields would have quoted such a field, so the space is probably padding. */
     boolean hasBlankBeforeQuote(int index) {
         return options.skipsBlanks().isEmpty() && layout.records().hasQuotes() && reader.hasBlankBeforeQuote(index);

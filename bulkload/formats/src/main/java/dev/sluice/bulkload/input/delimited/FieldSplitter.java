@@ -84,6 +84,11 @@ final class FieldSplitter {
         return isDecoded[field] ? origins[field] : starts[field];
     }
 
+    /** Whether a field of the record is in quotes. */
+    boolean isQuoted(int field) {
+        return isDecoded[field];
+    }
+
     int lines() {
         return innerLines + 1;
     }

@@ -31,6 +31,7 @@ record SampleRow(long line, List<String> fields, String fault) {
     /** Columns beyond the fields come from directories. */
     boolean isFilled(int column) {
         return column == ColumnIndexes.WHOLE_ROW
+                || column == ColumnIndexes.FIELDS
                 || column >= fields.size()
                 || !field(column).isEmpty();
     }

@@ -170,7 +170,13 @@ public record TableLayout(
                 return false;
             }
             Columns columns = options.columns();
-            return Stream.of(columns.hashKey(), columns.value(), columns.sortKey())
+            if (columns.hashKeyParts().size() > 1
+                    && row.names().stream().anyMatch(name -> ColumnName.isSimilar(name, columns.hashKey()))) {
+                return false;
+            }
+            return Stream.of(
+                            columns.hashKeyParts(), List.of(columns.value(), columns.sortKey()), columns.listedFields())
+                    .flatMap(List::stream)
                     .filter(column ->
                             !column.isEmpty() && !column.equals(Columns.WHOLE_ROW) && !ColumnIndexes.isNumber(column))
                     .filter(column -> !directories.names().contains(column))

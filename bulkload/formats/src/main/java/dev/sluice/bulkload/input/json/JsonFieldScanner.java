@@ -41,6 +41,7 @@ final class JsonFieldScanner {
     private final String[] wanted;
 
     private final int pathLengthMax;
+    private final boolean wantsAll;
     private int tokens;
     private int openFields;
 
@@ -74,7 +75,8 @@ final class JsonFieldScanner {
         }
     }
 
-    JsonFieldScanner(List<String> paths) {
+    JsonFieldScanner(List<String> paths, boolean wantsAll) {
+        this.wantsAll = wantsAll;
         Set<String> runs = new LinkedHashSet<>();
         int longest = 1;
         for (String path : paths) {
@@ -185,6 +187,9 @@ final class JsonFieldScanner {
 
     /** Thread-safe. */
     boolean isWanted(String name) {
+        if (wantsAll) {
+            return true;
+        }
         for (String run : wanted) {
             if (ColumnName.isSimilar(name, run)) {
                 return true;

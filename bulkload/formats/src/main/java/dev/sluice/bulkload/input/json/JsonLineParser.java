@@ -7,7 +7,9 @@ import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.CellRows;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.RecordCells;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class JsonLineParser {
     private static final int DEPTH_MAX = 64;
     private static final int NAME_BYTES_MAX = 1024;
-    private static final int KEPT_FIELDS_MAX = 64;
+    private static final int KEPT_FIELDS_MAX = 1024;
     private static final int SHAPES_MAX = 256;
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
@@ -34,13 +36,15 @@ final class JsonLineParser {
 
     private final ReadContext context;
     private final boolean isWholeRow;
+    private final boolean hasFields;
+    private final RecordCells cells = new RecordCells();
     private final int keptDepthMax;
     private final JsonStrings strings = new JsonStrings();
     private final JsonNames names;
     private final byte[] kinds = new byte[KEPT_FIELDS_MAX];
     private final int[] starts = new int[KEPT_FIELDS_MAX];
     private final int[] ends = new int[KEPT_FIELDS_MAX];
-    private final Cell hashKey = new Cell();
+    private final Cell keyPart = new Cell();
     private final Cell sortKey = new Cell();
     private final Cell value = new Cell();
     private final Cell expiry = new Cell();
@@ -48,7 +52,7 @@ final class JsonLineParser {
     private byte[] text = {};
     private long placeOfText;
     private @Nullable CellRows rows;
-    private Set<String> pathsFound = Set.of();
+    private Set<JsonShape.Selection> selectionsUsed = Set.of();
     private JsonShape noFields = new JsonShape();
     private JsonShape shape = noFields;
     private JsonShape.@Nullable Selection lastAdded;
@@ -61,6 +65,7 @@ final class JsonLineParser {
     JsonLineParser(ReadContext context, JsonFieldScanner scanner) {
         this.context = context;
         this.isWholeRow = context.columns().value().equals(Columns.WHOLE_ROW);
+        this.hasFields = !context.columns().fields().isEmpty();
         this.keptDepthMax = scanner.pathLengthMax();
         this.names = new JsonNames(scanner::isWanted);
     }
@@ -68,13 +73,13 @@ final class JsonLineParser {
     /**
      * Starts a text, as a {@code SliceParser} gets it.
      *
-     * @param paths receives the selected paths that the added rows have
+     * @param selections receives the selections of the added rows
      */
-    void start(byte[] newText, long place, CellRows newRows, Set<String> paths) {
+    void start(byte[] newText, long place, CellRows newRows, Set<JsonShape.Selection> selections) {
         text = newText;
         placeOfText = place;
         rows = newRows;
-        pathsFound = paths;
+        selectionsUsed = selections;
         lastAdded = null;
         strings.start(newText);
     }
@@ -116,12 +121,16 @@ final class JsonLineParser {
         // The value comes first, because it may move the unescaped strings.
         if (isWholeRow) {
             wholeRow(line, object, objectEnd, lineEnd, selection.directoryFields());
-        } else if (!scalar(selection.value(), value)) {
-            tree(selection.value().index());
+        } else if (hasFields) {
+            Cell entity = cells.entity(selection.fields(), this::readValue);
+            value.set(entity.bytes, 0, entity.length);
+        } else {
+            readValue(selection.value());
         }
         long place = value.bytes == text ? placeOfText + value.offset : RowBlock.NOT_IN_FILE;
-        if (!scalar(selection.hashKey(), hashKey)
-                || !scalar(selection.sortKey(), sortKey)
+        List<JsonShape.Source> parts = selection.hashKeys();
+        Cell hashKey = parts.size() == 1 ? readKeyPart(parts.get(0)) : cells.hashKey(parts, this::readKeyPart);
+        if (!scalar(selection.sortKey(), sortKey)
                 || !scalar(isExpireAt ? selection.expireAt() : selection.ttl(), expiry)
                 || !scalar(selection.delete(), delete)
                 || rows == null
@@ -130,9 +139,24 @@ final class JsonLineParser {
         }
         if (selection != lastAdded) {
             lastAdded = selection;
-            pathsFound.addAll(selection.paths());
+            selectionsUsed.add(selection);
         }
         return true;
+    }
+
+    /** An object or an array counts as null, which the slow path reports. */
+    private Cell readKeyPart(JsonShape.Source source) {
+        if (!scalar(source, keyPart)) {
+            keyPart.setNull();
+        }
+        return keyPart;
+    }
+
+    private Cell readValue(JsonShape.Source source) {
+        if (!scalar(source, value)) {
+            tree(source.index());
+        }
+        return value;
     }
 
     private boolean isNull(JsonShape.Source source) {

@@ -11,14 +11,18 @@ import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.BlockSource;
 import dev.sluice.bulkload.build.CellEncoding;
 import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.column.DeleteFlag;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.Field;
 import dev.sluice.bulkload.input.column.FieldPath;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.input.json.JsonFieldScanner.Node;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
@@ -30,6 +34,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +59,7 @@ public final class JsonRows implements BlockSource {
     private final Columns columns;
     private final boolean isWholeRow;
     private final JsonFieldScanner scanner;
+    private final RecordCells cells = new RecordCells();
     private boolean maySlice;
     private boolean isBegun;
     private boolean hasLines;
@@ -75,9 +82,11 @@ public final class JsonRows implements BlockSource {
         paths.addAll(List.of(
                 columns.hashKey(), columns.sortKey(), columns.value(), columns.ttlSeconds(), columns.expireAt()));
         paths.add(columns.delete());
+        paths.addAll(columns.hashKeyParts());
+        paths.addAll(columns.listedFields());
         paths.add(CellEncoding.COLUMN);
         paths.removeIf(String::isEmpty);
-        this.scanner = new JsonFieldScanner(paths);
+        this.scanner = new JsonFieldScanner(paths, columns.hasAllFields());
     }
 
     @Override
@@ -128,6 +137,11 @@ public final class JsonRows implements BlockSource {
     }
 
     @Override
+    public Optional<Set<String>> fieldNames() {
+        return context.findings().fieldNames(context.columns());
+    }
+
+    @Override
     public long line() {
         return hasLines ? lines.line() : values.line();
     }
@@ -146,8 +160,12 @@ public final class JsonRows implements BlockSource {
     public Map<String, String> description() {
         Map<String, String> description = in.describe("jsonl");
         description.put("hash key", columns.hashKey());
-        description.put("sort key", describe(columns.sortKey(), columns.isSortKeyRequired()));
-        description.put("value", isWholeRow ? "the whole row" : columns.value());
+        if (columns.fields().isEmpty()) {
+            description.put("sort key", describe(columns.sortKey(), columns.isSortKeyRequired()));
+            description.put("value", isWholeRow ? "the whole row" : columns.value());
+        } else {
+            description.put("fields", columns.hasAllFields() ? "all others" : columns.fields());
+        }
         if (hasExpireAt || columns.isExpireAtRequired()) {
             description.put("expire at", columns.expireAt());
         } else {
@@ -224,7 +242,11 @@ public final class JsonRows implements BlockSource {
                 ? ""
                 : text(raw, object.children.get(declared));
         fieldNames = encodings.isEmpty() ? List.of() : JsonFieldScanner.names(raw, RecordReader.COLUMNS_MAX);
-        Node hashKey = find(object, columns.hashKey());
+        List<KeyPart> hashKey = new ArrayList<>();
+        for (String path : JsonRecord.hashKeyPaths(columns, PATHS, object)) {
+            hashKey.add(new KeyPart(path, find(object, path)));
+        }
+        List<Field<Optional<Node>>> fields = columns.fields().isEmpty() ? List.of() : fields(object);
         Node sortKey = find(object, columns.sortKey());
         Node value = isWholeRow ? null : find(object, columns.value());
         Node ttl = find(object, columns.ttlSeconds());
@@ -240,7 +262,7 @@ public final class JsonRows implements BlockSource {
             return DeleteFlag.row(
                     context.expiry(),
                     line(),
-                    key(raw, require(hashKey, columns.hashKey()), columns.hashKey(), "--hash-key"),
+                    hashKey(raw, hashKey),
                     sortKey == null ? null : key(raw, sortKey, columns.sortKey(), "--sort-key"));
         }
         if (ttl != null && expireAt != null) {
@@ -251,16 +273,73 @@ public final class JsonRows implements BlockSource {
         return context.expiry()
                 .row(
                         line(),
-                        key(raw, require(hashKey, columns.hashKey()), columns.hashKey(), "--hash-key"),
+                        hashKey(raw, hashKey),
                         sortKey == null ? null : key(raw, sortKey, columns.sortKey(), "--sort-key"),
                         isWholeRow
                                 ? wholeRow(raw, directories)
-                                : bytes(raw, require(value, columns.value()), columns.value()),
+                                : !columns.fields().isEmpty()
+                                        ? entity(raw, fields)
+                                        : bytes(raw, require(value, columns.value()), columns.value()),
                         expiry == null ? "" : text(raw, expiry),
                         expireAt != null);
     }
 
+    private record KeyPart(String path, @Nullable Node node) {}
+
+    private byte @Nullable [] hashKey(byte[] raw, List<KeyPart> parts) throws IOException, BadRowException {
+        List<Cell> values = new ArrayList<>();
+        for (KeyPart part : parts) {
+            values.add(Cell.of(key(raw, require(part.node, part.path), part.path, "--hash-key")));
+        }
+        context.findings().onField(columns.hashKey());
+        return cells.hashKey(values, value -> value).copy();
+    }
+
+    private List<Field<Optional<Node>>> fields(Node object) throws BadRowException {
+        List<Field<Optional<Node>>> fields = new ArrayList<>();
+        for (String path : columns.listedFields()) {
+            fields.add(new Field<>(path, Optional.ofNullable(find(object, path))));
+        }
+        if (columns.hasAllFields()) {
+            for (int index : JsonRecord.otherFields(columns, PATHS, object, object.names)) {
+                Node node = object.children.get(index);
+                if (node.name.isEmpty() || hasUnpairedSurrogate(node.name)) {
+                    throw new BadRowException(
+                            line(),
+                            "has a field whose name is empty or has an unpaired surrogate: list the fields to keep in --fields");
+                }
+                fields.add(
+                        new Field<>(node.name, Optional.of(node).filter(value -> value.kind != JsonToken.VALUE_NULL)));
+                context.findings().onField(Columns.WHOLE_ROW);
+            }
+        }
+        context.findings().onStoredFields(columns, Field.names(fields));
+        return fields;
+    }
+
+    private byte[] entity(byte[] raw, List<Field<Optional<Node>>> fields) throws IOException, BadRowException {
+        RecordEncoder entity = new RecordEncoder();
+        for (Field<Optional<Node>> field : Field.sorted(fields)) {
+            entity.addField(
+                    field.sortKey(),
+                    field.source().isEmpty()
+                            ? null
+                            : bytes(raw, field.source().get(), ColumnName.formatForMessage(field.name())));
+        }
+        return entity.toArray();
+    }
+
     private void expectFields(List<String> names, boolean hasExpiry) {
+        for (String path : columns.listedFields()) {
+            expectField(path, columns.delete().isEmpty(), "--fields", names);
+        }
+        if (columns.hasAllFields()) {
+            context.findings()
+                    .expectField(
+                            Columns.WHOLE_ROW,
+                            in.name()
+                                    + ": --fields='*' selects nothing, because the rows have only the fields of the hash key, the expiry and the delete flag: list the fields by name");
+        }
         expectField(columns.hashKey(), true, "--hash-key", names);
         expectField(columns.sortKey(), columns.isSortKeyRequired(), "--sort-key", names);
         // Deletes have no value, and any other row without one is a bad row.

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.build.CellEncoding;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.Field;
 import dev.sluice.bulkload.input.column.FieldPath;
 import dev.sluice.bulkload.input.column.ReadContext;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * paths alike, so that is done once. The shapes of a text form a trie.
  */
 final class JsonShape {
-    private static final FieldPath<Field> PATHS =
+    private static final FieldPath<Member> PATHS =
             new FieldPath<>(field -> field.names, (field, index) -> field.children.get(index));
 
     private static final int BRANCHES_MAX = 16;
@@ -42,11 +43,13 @@ final class JsonShape {
     record Source(int index, Cell constant) {}
 
     /**
+     * @param fields the fields of an entity, sorted by name
      * @param paths the selected paths that the rows have, even if their values are null
      * @param directoryFields the {@link JsonRows#closingFields} of a whole row; null if there are none
      */
     record Selection(
-            Source hashKey,
+            List<Source> hashKeys,
+            List<Field<Source>> fields,
             Source sortKey,
             Source value,
             Source ttl,
@@ -57,16 +60,16 @@ final class JsonShape {
             List<String> paths,
             Cell directoryFields) {}
 
-    private static final class Field {
+    private static final class Member {
         final List<String> names = new ArrayList<>();
-        final List<Field> children = new ArrayList<>();
+        final List<Member> children = new ArrayList<>();
         final Source source;
 
-        Field(int index, byte @Nullable [] constant) {
+        Member(int index, byte @Nullable [] constant) {
             this.source = new Source(index, Cell.of(constant));
         }
 
-        void add(String name, Field child) {
+        void add(String name, Member child) {
             names.add(name);
             children.add(child);
         }
@@ -100,59 +103,75 @@ final class JsonShape {
     }
 
     private Selection resolve(ReadContext context) {
-        Field row = tree();
+        Member row = tree();
         DirectoryColumns directories = context.directories().without(row.names);
-        directories.columns().forEach(column -> row.add(column.name(), new Field(-1, column.bytes())));
+        directories.columns().forEach(column -> row.add(column.name(), new Member(-1, column.bytes())));
         Columns columns = context.columns();
         String value = columns.value().equals(Columns.WHOLE_ROW) ? "" : columns.value();
         Source missing = new Source(-1, new Cell());
         List<Source> sources = new ArrayList<>();
         List<String> paths = new ArrayList<>();
         boolean isAmbiguous = false;
-        for (String path : List.of(
-                columns.hashKey(),
-                columns.sortKey(),
-                value,
-                columns.ttlSeconds(),
-                columns.expireAt(),
-                columns.delete())) {
+        List<String> wanted = new ArrayList<>(
+                List.of(columns.sortKey(), value, columns.ttlSeconds(), columns.expireAt(), columns.delete()));
+        int firstKey = wanted.size();
+        wanted.addAll(JsonRecord.hashKeyPaths(columns, PATHS, row));
+        int firstField = wanted.size();
+        wanted.addAll(columns.listedFields());
+        for (String path : wanted) {
             List<List<Integer>> matches = PATHS.resolve(row, path);
             isAmbiguous |= matches.size() > 1;
             if (matches.isEmpty()) {
                 sources.add(missing);
                 continue;
             }
-            Field field = row;
+            Member field = row;
             for (int index : matches.get(0)) {
                 field = field.children.get(index);
             }
             sources.add(field.source);
             paths.add(path);
         }
+        List<Field<Source>> fields = new ArrayList<>();
+        for (int i = firstField; i < wanted.size(); i++) {
+            fields.add(new Field<>(wanted.get(i), sources.get(i)));
+        }
+        if (columns.hasAllFields()) {
+            for (int index : JsonRecord.otherFields(columns, PATHS, row, row.names)) {
+                fields.add(new Field<>(row.names.get(index), row.children.get(index).source));
+                isAmbiguous |= row.names.get(index).isEmpty();
+            }
+            if (!fields.isEmpty()) {
+                paths.add(Columns.WHOLE_ROW);
+            }
+        }
+        // A row is added only if it has all parts of its key.
+        paths.add(columns.hashKey());
         int declared = row.names.indexOf(CellEncoding.COLUMN);
         return new Selection(
+                List.copyOf(sources.subList(firstKey, firstField)),
+                Field.sorted(fields),
                 sources.get(0),
                 sources.get(1),
                 sources.get(2),
                 sources.get(3),
                 sources.get(4),
-                sources.get(5),
                 declared < 0 ? missing : row.children.get(declared).source,
                 isAmbiguous,
                 paths,
                 Cell.of(directories.isEmpty() ? null : JsonRows.closingFields(directories)));
     }
 
-    private Field tree() {
+    private Member tree() {
         List<JsonShape> fields = new ArrayList<>();
         for (JsonShape shape = this; shape.before != null; shape = shape.before) {
             fields.add(0, shape);
         }
-        List<Field> open = new ArrayList<>(List.of(new Field(-1, null)));
+        List<Member> open = new ArrayList<>(List.of(new Member(-1, null)));
         for (int i = 0; i < fields.size(); i++) {
             JsonShape field = fields.get(i);
             open.subList(field.depth, open.size()).clear();
-            open.add(new Field(i, null));
+            open.add(new Member(i, null));
             open.get(field.depth - 1).add(field.name, open.get(field.depth));
         }
         return open.get(0);

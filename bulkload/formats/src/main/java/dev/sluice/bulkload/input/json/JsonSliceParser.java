@@ -4,9 +4,11 @@ import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.input.column.CellRows;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.Field;
 import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.text.SliceParser;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -34,8 +36,8 @@ final class JsonSliceParser implements SliceParser {
         JsonLineParser kept = idle.poll();
         JsonLineParser parser = kept == null ? new JsonLineParser(context, scanner) : kept;
         ExpiryParser expiries = new ExpiryParser();
-        Set<String> paths = new HashSet<>();
-        parser.start(text, placeOfText, new CellRows(reading, expiries), paths);
+        Set<JsonShape.Selection> selections = Collections.newSetFromMap(new IdentityHashMap<>());
+        parser.start(text, placeOfText, new CellRows(reading, expiries), selections);
         int at = from;
         long lines = 0;
         for (int next; at < end && (next = parser.add(at, block)) >= 0; at = next) {
@@ -44,7 +46,10 @@ final class JsonSliceParser implements SliceParser {
         idle.add(parser);
         return new Parsed(at, lines, () -> {
             context.expiry().addAll(expiries);
-            paths.forEach(context.findings()::onField);
+            for (JsonShape.Selection selection : selections) {
+                selection.paths().forEach(context.findings()::onField);
+                context.findings().onStoredFields(context.columns(), Field.names(selection.fields()));
+            }
         });
     }
 }

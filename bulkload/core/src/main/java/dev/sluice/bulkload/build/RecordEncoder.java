@@ -1,0 +1,92 @@
+package dev.sluice.bulkload.build;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes several columns of a record as one hash key, or as the value of an entity, in a reusable buffer.
+ *
+ * <p>An entity is a record that is sorted as one row, and is then stored as one row per field. Its value holds the name and the value of
+ * each field, in {@link #NAME_ORDER}. Each is preceded by a varint: its length plus one, or 0 for a null. {@link EntityFields} reads it.
+ */
+public final class RecordEncoder {
+    /** The order of the sort keys that the names become. */
+    public static final Comparator<String> NAME_ORDER =
+            (one, other) -> Arrays.compareUnsigned(one.getBytes(UTF_8), other.getBytes(UTF_8));
+
+    private static final int VARINT_BYTES_MAX = 5;
+
+    private byte[] bytes = new byte[256];
+    private int length;
+    private boolean hasKeyPart;
+
+    public void clear() {
+        length = 0;
+        hasKeyPart = false;
+    }
+
+    /** Appends a part of a joined hash key. Colons separate the parts, so a part's colons and percent signs are percent-encoded. */
+    public void addKeyPart(byte[] text, int from, int count) {
+        reserve(1 + 3 * count);
+        if (hasKeyPart) {
+            bytes[length++] = ':';
+        }
+        hasKeyPart = true;
+        for (int i = from; i < from + count; i++) {
+            if (text[i] == ':' || text[i] == '%') {
+                bytes[length++] = '%';
+                bytes[length++] = (byte) (text[i] == ':' ? '3' : '2');
+                bytes[length++] = (byte) (text[i] == ':' ? 'A' : '5');
+            } else {
+                bytes[length++] = text[i];
+            }
+        }
+    }
+
+    public void addField(byte[] name, byte @Nullable [] value) {
+        addField(name, value, 0, value == null ? 0 : value.length);
+    }
+
+    /** Appends a field whose value is a range of {@code text}, or null. */
+    public void addField(byte[] name, byte @Nullable [] text, int from, int count) {
+        reserve(2 * VARINT_BYTES_MAX + name.length + count);
+        put(name, 0, name.length);
+        if (text == null) {
+            bytes[length++] = 0;
+        } else {
+            put(text, from, count);
+        }
+    }
+
+    /** The buffer, whose first {@link #length} bytes are valid until the next change. */
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    public int length() {
+        return length;
+    }
+
+    public byte[] toArray() {
+        return Arrays.copyOf(bytes, length);
+    }
+
+    private void put(byte[] text, int from, int count) {
+        int rest = count + 1;
+        for (; rest >= 0x80; rest >>>= 7) {
+            bytes[length++] = (byte) (rest | 0x80);
+        }
+        bytes[length++] = (byte) rest;
+        System.arraycopy(text, from, bytes, length, count);
+        length += count;
+    }
+
+    private void reserve(int more) {
+        if (length + more > bytes.length) {
+            bytes = Arrays.copyOf(bytes, Math.max(length + more, 2 * bytes.length));
+        }
+    }
+}

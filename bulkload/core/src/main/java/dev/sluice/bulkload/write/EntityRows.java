@@ -1,0 +1,99 @@
+package dev.sluice.bulkload.write;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.build.EntityFields;
+import dev.sluice.bulkload.build.RecordEncoder;
+import dev.sluice.bulkload.build.RowBytes;
+import dev.sluice.bulkload.rows.Tombstone;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Set;
+
+/** Turns sorted entities into one row per field. The rows are sorted too, because a stored key begins with the length of its hash key. */
+final class EntityRows extends RowSlices {
+    private static final byte[] TOMBSTONE = Tombstone.value();
+    private static final int HEADER_BYTES = Tombstone.BYTES;
+
+    private final RowSlices entities;
+    private final byte[] deletedEntity;
+    private final boolean deletesNulls;
+    private final EntityFields fields = new EntityFields();
+    private byte[] row = new byte[256];
+    private boolean isDeleted;
+    private long entitiesRead;
+
+    /**
+     * @param deletedEntity the result of {@link #allNull}, which stands for each delete
+     * @param deletesNulls false if a null yields nothing instead of a delete
+     */
+    EntityRows(RowSlices entities, byte[] deletedEntity, boolean deletesNulls) {
+        this.entities = entities;
+        this.deletedEntity = deletedEntity;
+        this.deletesNulls = deletesNulls;
+    }
+
+    /** Returns an entity in which each of the fields is null. */
+    static byte[] allNull(Set<String> names) {
+        RecordEncoder entity = new RecordEncoder();
+        names.stream().sorted(RecordEncoder.NAME_ORDER).forEach(name -> entity.addField(name.getBytes(UTF_8), null));
+        return entity.toArray();
+    }
+
+    @Override
+    public boolean next() throws IOException {
+        do {
+            while (!fields.next()) {
+                if (!nextEntity()) {
+                    return false;
+                }
+            }
+        } while (fields.isNull() && !deletesNulls && !isDeleted);
+        int name = RowBytes.LENGTHS_BYTES + entities.keyLength;
+        int header = name + fields.nameLength();
+        reserve(header + HEADER_BYTES + fields.valueLength());
+        RowBytes.putLengths(row, 0, entities.keyLength + fields.nameLength(), HEADER_BYTES + fields.valueLength());
+        fields.copyName(row, name);
+        if (fields.isNull()) {
+            System.arraycopy(TOMBSTONE, 0, row, header, HEADER_BYTES);
+        } else {
+            System.arraycopy(entities.bytes, entities.valueOffset(), row, header, HEADER_BYTES);
+            fields.copyValue(row, header + HEADER_BYTES);
+        }
+        show(row, 0);
+        return true;
+    }
+
+    @Override
+    long duplicates() {
+        return entities.duplicates();
+    }
+
+    @Override
+    long inputRows(long rowsShown) {
+        return entities.inputRows(entitiesRead);
+    }
+
+    private boolean nextEntity() throws IOException {
+        if (!entities.next()) {
+            return false;
+        }
+        entitiesRead++;
+        reserve(RowBytes.LENGTHS_BYTES + entities.keyLength);
+        System.arraycopy(entities.bytes, entities.keyOffset(), row, RowBytes.LENGTHS_BYTES, entities.keyLength);
+        isDeleted = entities.isTombstone();
+        if (isDeleted) {
+            fields.open(deletedEntity, 0, deletedEntity.length);
+        } else {
+            int value = entities.valueOffset();
+            fields.open(entities.bytes, value + HEADER_BYTES, value + entities.valueLength);
+        }
+        return true;
+    }
+
+    private void reserve(int length) {
+        if (length > row.length) {
+            row = Arrays.copyOf(row, length + length / 8);
+        }
+    }
+}

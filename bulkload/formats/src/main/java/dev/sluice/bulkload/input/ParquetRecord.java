@@ -1,0 +1,30 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.input.column.ColumnIndexes;
+import dev.sluice.bulkload.input.column.Field;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Says which selections make up the hash key and the entity of a Parquet row. Further key parts and the fields follow the fixed selections
+ * of {@link ParquetBatches}.
+ *
+ * @param columns the column index of each selection
+ */
+record ParquetRecord(List<Integer> columns, List<Integer> hashKeys, List<Field<Integer>> fields) {
+    static ParquetRecord of(ColumnIndexes indexes, int encodings) {
+        List<Integer> columns = new ArrayList<>(List.of(
+                indexes.hashKey(), indexes.sortKey(), indexes.value(), indexes.ttl(), indexes.delete(), encodings));
+        List<Integer> hashKeys = new ArrayList<>(List.of(ParquetBatches.HASH_KEY));
+        for (int part : indexes.hashKeys().subList(1, indexes.hashKeys().size())) {
+            hashKeys.add(columns.size());
+            columns.add(part);
+        }
+        List<Field<Integer>> fields = new ArrayList<>();
+        for (Field<Integer> field : indexes.fields()) {
+            fields.add(new Field<>(field.name(), columns.size()));
+            columns.add(field.source());
+        }
+        return new ParquetRecord(columns, hashKeys, fields);
+    }
+}

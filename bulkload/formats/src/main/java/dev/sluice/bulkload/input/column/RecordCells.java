@@ -1,0 +1,47 @@
+package dev.sluice.bulkload.input.column;
+
+import dev.sluice.bulkload.build.RecordEncoder;
+import java.util.List;
+
+/** Makes the joined hash key and the entity of a record from the cells of its columns. Each result is valid until the next record. */
+public final class RecordCells {
+    private final RecordEncoder key = new RecordEncoder();
+    private final RecordEncoder entity = new RecordEncoder();
+    private final Cell keyCell = new Cell();
+    private final Cell entityCell = new Cell();
+
+    /** Reads a column of the current record. The cell need only be valid until the next call. */
+    public interface Reader<T, E extends Exception> {
+        Cell read(T column) throws E;
+    }
+
+    /** The key is null if any of its parts is. A single column is not encoded. */
+    public <T, E extends Exception> Cell hashKey(List<T> parts, Reader<T, E> reader) throws E {
+        key.clear();
+        for (int i = 0; i < parts.size(); i++) {
+            Cell part = reader.read(parts.get(i));
+            if (part.isNull) {
+                keyCell.setNull();
+                return keyCell;
+            }
+            if (parts.size() == 1) {
+                keyCell.set(part.bytes, part.offset, part.length);
+                return keyCell;
+            }
+            key.addKeyPart(part.bytes, part.offset, part.length);
+        }
+        keyCell.set(key.bytes(), 0, key.length());
+        return keyCell;
+    }
+
+    public <T, E extends Exception> Cell entity(List<Field<T>> fields, Reader<T, E> reader) throws E {
+        entity.clear();
+        for (int i = 0; i < fields.size(); i++) {
+            Field<T> field = fields.get(i);
+            Cell value = reader.read(field.source());
+            entity.addField(field.sortKey(), value.isNull ? null : value.bytes, value.offset, value.length);
+        }
+        entityCell.set(entity.bytes(), 0, entity.length());
+        return entityCell;
+    }
+}

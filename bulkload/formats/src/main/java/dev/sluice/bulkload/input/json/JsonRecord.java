@@ -1,0 +1,32 @@
+package dev.sluice.bulkload.input.json;
+
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.input.column.FieldPath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Decides which fields of an object make up its hash key and its entity, for the fast path and the slow path alike. */
+final class JsonRecord {
+    private JsonRecord() {}
+
+    static <T> List<String> hashKeyPaths(Columns columns, FieldPath<T> paths, T object) {
+        boolean isOneField = columns.hashKey().indexOf(',') < 0
+                || !paths.resolve(object, columns.hashKey()).isEmpty();
+        return isOneField ? List.of(columns.hashKey()) : columns.hashKeyParts();
+    }
+
+    /** Returns the indexes of the top-level fields that {@code --fields='*'} selects. */
+    static <T> List<Integer> otherFields(Columns columns, FieldPath<T> paths, T object, List<String> names) {
+        List<String> used = new ArrayList<>(hashKeyPaths(columns, paths, object));
+        used.addAll(List.of(columns.ttlSeconds(), columns.expireAt(), columns.delete()));
+        List<List<Integer>> matches = used.stream()
+                .flatMap(path -> paths.resolve(object, path).stream())
+                .toList();
+        return IntStream.range(0, names.size())
+                .filter(i -> !matches.contains(List.of(i)) && !names.get(i).equals(CellEncoding.COLUMN))
+                .boxed()
+                .toList();
+    }
+}
