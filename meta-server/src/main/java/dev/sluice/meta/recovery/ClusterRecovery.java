@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,10 +71,9 @@ public final class ClusterRecovery {
             }
             return backups.read(place, trial.clusterId())
                     .orTimeout(READ_SECONDS_MAX, TimeUnit.SECONDS)
-                    .handle((backup, failure) -> failure == null
-                            ? onLoop(() -> commit(rebuild(request, request.skipLost(), backup)))
-                            : CompletableFuture.completedFuture(unreadable(place, failure)))
-                    .thenCompose(Function.identity());
+                    .<Supplier<Result>>handle((backup, failure) -> () ->
+                            failure == null ? rebuild(request, request.skipLost(), backup) : unreadable(place, failure))
+                    .thenCompose(result -> onLoop(() -> commit(result.get())));
         });
     }
 
@@ -132,6 +130,6 @@ public final class ClusterRecovery {
     }
 
     private CompletableFuture<Result> onLoop(Supplier<CompletableFuture<Result>> step) {
-        return CompletableFuture.supplyAsync(step, loop::execute).thenCompose(Function.identity());
+        return CompletableFuture.completedFuture(step).thenComposeAsync(Supplier::get, loop::execute);
     }
 }
