@@ -23,6 +23,7 @@
     <module>replica-server</module>
     <module>client</module>
     <module>admin-shell</module>
+    <module>redis-gateway</module>
     <module>dist</module>
     <module>integration-tests</module>
     <module>benchmarks</module>
@@ -37,7 +38,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <hadoop.version>3.5.0</hadoop.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jedis.version>6.2.0</jedis.version>
+    <jedis.version>8.0.2</jedis.version>
     <jackson.version>2.22.4</jackson.version>
     <jline.version>3.29.0</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -64,6 +65,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
     <kerby.version>2.1.2</kerby.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mockito.version>5.24.0</mockito.version>
     <junit.version>5.14.4</junit.version>
 
@@ -96,6 +98,7 @@
       <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.sluice</groupId><artifactId>redis-gateway</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
       <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><version>${project.version}</version><classifier>testing</classifier></dependency>
@@ -137,6 +140,8 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
 
+      <!-- Jedis and Lettuce ask for different releases. -->
+      <dependency><groupId>redis.clients.authentication</groupId><artifactId>redis-authx-core</artifactId><version>0.2.0</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${jqwik.version}</version></dependency>

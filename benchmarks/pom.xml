@@ -13,6 +13,7 @@
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>redis-gateway</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>

@@ -52,6 +52,27 @@ prepare_pyarrow() {
     say "PyarrowTest will not run: it needs micromamba, or a Python with pyarrow named by the variable PYARROW_PYTHON"
 }
 
+# One test compares the Redis gateway with Valkey, and reads through it with real clients.
+prepare_redis() {
+  local directory=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/redis
+  if [ ! -x "$directory/conda/bin/valkey-server" ] && command -v micromamba >/dev/null 2>&1; then
+    say "installing Valkey and redis-py in $directory"
+    micromamba create -q -y -p "$directory/conda" -c conda-forge valkey-server=9.1 redis-py=7.4 >&2 || rm -rf "$directory/conda"
+  fi
+  if ! command -v redis-cli >/dev/null 2>&1 && can_install; then
+    (install_first_of redis-tools) || true
+  fi
+  if ! command -v npm >/dev/null 2>&1 && can_install; then
+    (install_first_of npm) || true
+  fi
+  if [ ! -d "$directory/node/node_modules/redis" ] && command -v npm >/dev/null 2>&1; then
+    say "installing ioredis and node-redis in $directory"
+    npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$directory/node" ioredis@6.2.0 redis@6.4.0 >&2 || rm -rf "$directory/node"
+  fi
+  [ -x "$directory/conda/bin/valkey-server" ] && [ -d "$directory/node/node_modules/redis" ] ||
+    say "parts of RedisGatewayTest will not run: they need micromamba and npm on PATH"
+}
+
 # One test checks the alert rules with promtool. Debian's package is only unpacked, because installing it would start a server.
 prepare_promtool() {
   local directory=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/prometheus scratch
@@ -184,6 +205,7 @@ run_checked_tests() {
     prepare_compiler
     prepare_pyarrow
     prepare_promtool
+    prepare_redis
   fi
   [ "$1" != --soak ] || options+=(-Dsluice.effort=soak)
   MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage build "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format

@@ -14,6 +14,7 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>redis-gateway</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>

@@ -20,6 +20,7 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>replica-server</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>admin-shell</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>redis-gateway</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>
@@ -42,6 +43,8 @@
         <exclusion><groupId>com.google.guava</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><version>${kerby.version}</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>

@@ -176,6 +176,14 @@ groups:
           summary: "More than 1 % of the reads on {{ $labels.instance }} take longer than 100 ms"
           description: "If a load is running, lower bulk_load_bytes_per_second_max. Otherwise check the disks, and search the log for 'slow query'."
 
+      - alert: SluiceGatewayReadsFail
+        expr: rate(redis_failed_commands_total[5m]) / rate(redis_commands_total[5m]) > 0.01
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the commands of the Redis gateway {{ $labels.instance }} fail"
+          description: "The error replies name the cause, such as an unavailable partition, a missing app or a missing permission. Repeat a read with redis-cli to see it."
+
       - alert: SluiceCertificateExpires
         expr: tls_certificate_expiry_seconds < 14 * 86400
         labels: {severity: critical}

@@ -17,7 +17,7 @@ final class Calls {
     /** The error of a call that is bound to an app which has lost the name. */
     static final ErrorCode NAME_MOVED = ErrorCode.ERR_VERSION_OUTDATED;
 
-    private static final int RESTARTS_MAX = 3;
+    static final int RESTARTS_MAX = 3;
     private static final int FOREVER = 0;
     /** How long a one-way request may wait to be sent. */
     private static final int TELL_TIMEOUT_MS = 100;

@@ -15,9 +15,12 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +65,56 @@ final class EntityRead {
         }
         transport.sendCollected();
         return result;
+    }
+
+    /** Performs {@link Table#forEachEntity}. */
+    static void deliver(
+            Calls calls,
+            EntityFallback fallback,
+            List<EntityQuery> queries,
+            ObjIntConsumer<Outcome<Entity>> consumer,
+            int restartsLeft) {
+        FutureCallbacks.run(RoutingWait.start(calls.context()), (routing, failure) -> {
+            if (routing != null) {
+                new EntityRead(calls.boundTo(routing), fallback, queries)
+                        .deliverParts(routing, calls, consumer, restartsLeft);
+                return;
+            }
+            Outcome<Entity> failed = new Outcome.Failed<>(ClientException.of(Objects.requireNonNull(failure)));
+            IntStream.range(0, queries.size()).forEach(position -> consumer.accept(failed, position));
+        });
+    }
+
+    private void deliverParts(
+            Routing.Snapshot routing, Calls unbound, ObjIntConsumer<Outcome<Entity>> consumer, int restartsLeft) {
+        EntityTransport transport = new EntityTransport(calls.context().rpc(), fallback);
+        Calls ofParts = calls.through(transport);
+        Entity[] entities = new Entity[queries.size()];
+        for (Part part : split(routing)) {
+            FutureCallbacks.run(part.read(ofParts, entities), (done, failure) -> {
+                ClientException why = failure == null ? null : ClientException.of(failure);
+                if (why != null && why.error() == Calls.NAME_MOVED && restartsLeft > 0) {
+                    List<EntityQuery> again = Arrays.stream(part.positions, 0, part.size)
+                            .mapToObj(queries::get)
+                            .toList();
+                    deliver(
+                            unbound,
+                            fallback,
+                            again,
+                            (outcome, i) -> consumer.accept(outcome, part.positions[i]),
+                            restartsLeft - 1);
+                    return;
+                }
+                for (int i = 0; i < part.size; i++) {
+                    int position = part.positions[i];
+                    consumer.accept(
+                            why == null ? new Outcome.Done<>(entities[position]) : new Outcome.Failed<>(why), position);
+                    // The consumer decides how much memory to keep.
+                    entities[position] = null;
+                }
+            });
+        }
+        transport.sendCollected();
     }
 
     private List<Part> split(Routing.Snapshot routing) {

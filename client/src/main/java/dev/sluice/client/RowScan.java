@@ -51,6 +51,13 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         return new RowScan(open(cursors));
     }
 
+    /** Reads one batch, without prefetching, and closes the cursor. */
+    static CompletableFuture<List<Row>> firstBatch(ScanCursor cursor) {
+        return cursor.next()
+                .whenComplete((rows, failure) -> cursor.close())
+                .thenApply(rows -> rows.stream().map(RowScan::row).toList());
+    }
+
     private static CompletableFuture<Opened> open(List<ScanCursor> cursors) {
         Deque<ScanCursor> left = new ArrayDeque<>(cursors);
         return read(left).thenApply(rows -> new Opened(left, rows));

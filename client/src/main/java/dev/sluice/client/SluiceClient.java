@@ -85,6 +85,11 @@ public final class SluiceClient implements AutoCloseable {
                         key, new PartitionCall.Context(new Routing(key, metas, loop), rpc, loop, pauses, options))));
     }
 
+    /** Frees what the client caches for a table, for programs that take table names from their users. Existing handles keep working. */
+    public void forgetTable(String name) {
+        tables.remove(name);
+    }
+
     /** Returns the client for epochs, the snapshot points at which all partitions of a table can be read. */
     public Epochs epochs() {
         return new Epochs(new AdminCalls(metas, rpc, options));

@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the rows of one table. Thread-safe. Futures complete on the client's threads, so callbacks must not block.
@@ -371,6 +373,16 @@ public final class Table {
     }
 
     /**
+     * Like {@link #getEntities}, but passes each query's outcome and position to the consumer as soon as its partition has answered. An
+     * unavailable partition delays and fails only its own queries. If the name moves meanwhile, entities may come from both apps.
+     *
+     * @param consumer called once for each query, in any order and possibly concurrently; must not block
+     */
+    public void forEachEntity(List<EntityQuery> queries, ObjIntConsumer<Outcome<Entity>> consumer) {
+        EntityRead.deliver(calls, fallback, List.copyOf(queries), consumer, Calls.RESTARTS_MAX);
+    }
+
+    /**
      * Runs an operation for each item, concurrently and in no particular order, and returns the outcomes in item order. The returned future
      * never fails; each failure is reported in its outcome.
      *
@@ -385,6 +397,31 @@ public final class Table {
     public RowScan scan(byte[] hashKey, ScanOptions options) {
         Function<Calls, ScanCursor> cursor = cursorOf(hashKey, options);
         return RowScan.start(calls, (bound, snapshot) -> List.of(cursor.apply(bound)));
+    }
+
+    /** Returns the first batch of a scan of one hash key, which is empty only if no row matches. Leaves no scan open. */
+    public CompletableFuture<List<Row>> firstRows(byte[] hashKey, ScanOptions options) {
+        Function<Calls, ScanCursor> cursor = cursorOf(hashKey, options);
+        return calls.onOneApp((bound, snapshot) -> RowScan.firstBatch(cursor.apply(bound)));
+    }
+
+    /**
+     * Returns one batch of a partition's rows, in stored order, and leaves no scan open. The options must not have a sort key range.
+     *
+     * @param afterHashKey the batch starts after all rows of this hash key; null for the start of the partition
+     */
+    public CompletableFuture<PartitionPage> partitionPage(
+            int partitionIndex, byte @Nullable [] afterHashKey, ScanOptions options) {
+        GetScannerRequest opening = options.ofPartition();
+        if (afterHashKey != null) {
+            opening.setStartKey(Blob.of(StoredKey.after(StoredKey.of(afterHashKey, new byte[0]))));
+        }
+        return calls.onOneApp((bound, snapshot) -> {
+            CompletableFuture<List<Row>> rows = partitionIndex < 0 || partitionIndex >= snapshot.partitionCount()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : RowScan.firstBatch(cursor(bound, partitionIndex, opening.deepCopy()));
+            return rows.thenApply(found -> new PartitionPage(snapshot.partitionCount(), found));
+        });
     }
 
     /** Starts a scan of the whole table, one partition at a time. The options must not have a sort key range. */
@@ -476,10 +513,14 @@ public final class Table {
     }
 
     private ScanCursor cursor(Calls bound, int partitionIndex, ScanOptions options) {
+        return cursor(bound, partitionIndex, options.ofPartition());
+    }
+
+    private ScanCursor cursor(Calls bound, int partitionIndex, GetScannerRequest opening) {
         return new ScanCursor(
                 bound,
                 PartitionTarget.ofPartition(partitionIndex),
-                options.ofPartition(),
+                opening,
                 "scan of partition " + partitionIndex + " of table '" + name() + "'");
     }
 

@@ -8,7 +8,9 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.redis.RedisGateway;
 import java.io.IOException;
+import java.net.BindException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -80,6 +83,12 @@ final class OneboxCommand implements Callable<Integer> {
     private int replicaPort;
 
     @Option(
+            names = "--redis-port",
+            paramLabel = "PORT",
+            description = "Port of the Redis gateway; 0 for no gateway (default: 34379, unless it is in use).")
+    private @Nullable Integer redisPort;
+
+    @Option(
             names = "--processes",
             description = "Run each server in a separate process, with its log in the data directory.")
     private boolean processes;
@@ -104,12 +113,16 @@ final class OneboxCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--racks " + rackCount + ": expected 0 to " + replicaCount + ", the number of replica servers");
         }
+        if (redisPort != null && redisPort != 0) {
+            overrides.put(OneboxLayout.REDIS_PORT_OPTION, redisPort.toString());
+        }
         OneboxLayout plain = OneboxLayout.of(directory, metaCount, metaPort, replicaCount, replicaPort);
         OneboxLayout layout = (rackCount == 0 ? plain : plain.inRacks(rackCount)).with(overrides);
         layout.requireUsable();
         Logging.toFile(layout.directory().resolve("onebox.log"));
         CountDownLatch ended = new CountDownLatch(1);
-        try (AutoCloseable cluster = processes ? OneboxProcesses.start(layout) : Onebox.start(layout)) {
+        try (AutoCloseable cluster = processes ? OneboxProcesses.start(layout) : Onebox.start(layout);
+                RedisGateway gateway = startGateway(layout)) {
             Shutdown.onSignal(() -> closeCluster(cluster), ended);
             awaitReady(layout, cluster instanceof OneboxProcesses servers ? servers::requireAllRunning : () -> {});
             spec.commandLine()
@@ -124,6 +137,24 @@ final class OneboxCommand implements Callable<Integer> {
             throw new IllegalStateException("the cluster did not shut down cleanly: " + e.getMessage(), e);
         }
         return 0;
+    }
+
+    private @Nullable RedisGateway startGateway(OneboxLayout layout) throws IOException {
+        if (redisPort != null && redisPort == 0) {
+            return null;
+        }
+        try {
+            return RedisGateway.start(layout.gatewayConfig());
+        } catch (BindException e) {
+            if (layout.overrides().containsKey(OneboxLayout.REDIS_PORT_OPTION)) {
+                throw e;
+            }
+            spec.commandLine()
+                    .getErr()
+                    .println("Running without a Redis gateway: " + e.getMessage() + " with --redis-port");
+            spec.commandLine().getErr().flush();
+            return null;
+        }
     }
 
     private void awaitReady(OneboxLayout layout, Readiness.AbortCheck<IOException> abortCheck) throws IOException {

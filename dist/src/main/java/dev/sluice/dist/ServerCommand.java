@@ -49,6 +49,11 @@ abstract class ServerCommand implements Callable<Integer> {
 
     abstract ConfigSchema schema();
 
+    /** Returns the options that the command's own flags set, by {@code section.name}. */
+    Map<String, String> ownOverrides() {
+        return Map.of();
+    }
+
     /** Starts the server and returns a handle for stopping it. */
     abstract Running start(Config config) throws IOException;
 
@@ -69,7 +74,9 @@ abstract class ServerCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         ServerLog.use(logFile, logJson);
         FatalErrors.exitOnFatalError(Runtime.getRuntime()::halt);
-        Config config = file == null ? Config.of(schema(), overrides) : Config.load(file, schema(), overrides);
+        Map<String, String> given = new LinkedHashMap<>(overrides);
+        given.putAll(ownOverrides());
+        Config config = file == null ? Config.of(schema(), given) : Config.load(file, schema(), given);
         // Until the server runs there is nothing to close.
         Signals.register("TERM", () -> System.exit(0));
         Running running = start(config);

@@ -50,6 +50,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             MetaServerCommand.class,
             MetaAloneCommand.class,
             ReplicaServerCommand.class,
+            RedisGatewayCommand.class,
             LoadCommand.class,
             ShellCommand.class,
             FilesetCommand.class,

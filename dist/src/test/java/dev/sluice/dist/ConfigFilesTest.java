@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,6 +31,17 @@ final class ConfigFilesTest {
     }
 
     @Test
+    void redisGatewayConfigListsAllOptions() throws Exception {
+        check("redis-gateway", GatewayOptions.schema(), Map.of());
+    }
+
+    @Test
+    void packagedGatewayListensOnLoopback() {
+        Config gateway = Config.load(Path.of("src", "deb", "etc", "redis-gateway.ini"), GatewayOptions.schema());
+        assertThat(gateway.get(GatewayOptions.HOST)).isEqualTo("127.0.0.1");
+    }
+
+    @Test
     void packagedConfigsSetDataDirectories() {
         Path installed = Path.of("src", "deb", "etc");
 
@@ -42,15 +54,20 @@ final class ConfigFilesTest {
     }
 
     private static void check(String role, ConfigSchema schema) throws IOException {
+        Config config = check(
+                role,
+                schema,
+                Map.of("block_service.local_service.type", "local_service", "block_service.local_service.args", ""));
+        assertThat(config.names("block_service")).containsExactly("local_service");
+    }
+
+    private static Config check(String role, ConfigSchema schema, Map<String, String> values) throws IOException {
         Path file = DIRECTORY.resolve(role + ".ini");
-        String expected = "; sluice " + role + " --config " + role + ".ini\n\n"
-                + schema.toIni(Map.of(
-                        "block_service.local_service.type", "local_service", "block_service.local_service.args", ""));
+        String expected = "; sluice " + role + " --config " + role + ".ini\n\n" + schema.toIni(values);
         if (Boolean.getBoolean("sluice.config.update")) {
             Files.writeString(file, expected);
         }
-
         assertThat(file).content().isEqualTo(expected);
-        assertThat(Config.load(file, schema).names("block_service")).containsExactly("local_service");
+        return Config.load(file, schema);
     }
 }

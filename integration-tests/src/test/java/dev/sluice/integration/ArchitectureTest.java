@@ -108,6 +108,13 @@ final class ArchitectureTest {
             .dependOnClassesThat(ours("dev.sluice.wire", "dev.sluice.common", "dev.sluice.client"));
 
     @ArchTest
+    static final ArchRule THE_REDIS_GATEWAY_KNOWS_NO_SERVER = noClasses()
+            .that()
+            .resideInAPackage("dev.sluice.redis..")
+            .should()
+            .dependOnClassesThat(ours("dev.sluice.wire", "dev.sluice.common", "dev.sluice.client", "dev.sluice.redis"));
+
+    @ArchTest
     static final ArchRule THE_SHELL_KNOWS_NO_SERVER = noClasses()
             .that()
             .resideInAPackage("dev.sluice.shell..")

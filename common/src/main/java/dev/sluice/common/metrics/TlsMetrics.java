@@ -4,7 +4,9 @@ import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The TLS metrics of every server. */
 public final class TlsMetrics {
@@ -13,16 +15,27 @@ public final class TlsMetrics {
     private TlsMetrics() {}
 
     public static void register(Metrics metrics, ServerTlsMode mode) {
-        Tls tls = mode.tls();
+        register(metrics, Stream.ofNullable(mode.tls()).toList());
+    }
+
+    /** Registers the metrics of a process with several certificates: the earliest expiry, and the sum of the failures. */
+    public static void register(Metrics metrics, List<Tls> all) {
         metrics.gauges(
                 EXPIRY,
                 "Seconds until this server's TLS certificate, or a CA certificate that it depends on, expires; negative"
                         + " afterwards. Absent if TLS is off.",
-                () -> tls == null ? Map.of() : Map.of(Map.of(), secondsUntil(tls.validUntil())));
+                () -> all.stream()
+                        .map(Tls::validUntil)
+                        .filter(time -> !time.equals(Instant.MAX))
+                        .min(Instant::compareTo)
+                        .map(time -> Map.of(Map.<String, String>of(), secondsUntil(time)))
+                        .orElse(Map.of()));
         metrics.counter(
                 "tls_handshake_failures",
                 "Failed TLS handshakes of incoming and outgoing connections, including refused plaintext connections.",
-                () -> tls == null ? 0 : tls.failures().count());
+                () -> all.stream()
+                        .mapToDouble(tls -> (double) tls.failures().count())
+                        .sum());
     }
 
     private static double secondsUntil(Instant time) {

@@ -49,6 +49,13 @@ final class CertificateCheck {
         }
     }
 
+    void requireUsableByListener(Instant now) {
+        requireValid(own, now);
+        if (!Certificates.isIssuedBy(own, own) && !Certificates.allows(own, Certificates.SERVER_AUTH)) {
+            throw new ConfigException(lacks("serverAuth", "clients reject it"));
+        }
+    }
+
     /**
      * Checks a server's certificate. Throws a {@link ConfigException} if it is unusable as configured.
      *

@@ -49,6 +49,7 @@ public final class Tls {
 
     private final TlsSettings settings;
     private final @Nullable CertificateUse use;
+    private final boolean onlyListens;
     private final HostNames names;
     private final ServerVerifier verifier;
     private final HandshakeFailures failures = new HandshakeFailures();
@@ -72,6 +73,16 @@ public final class Tls {
     }
 
     private Tls(TlsSettings settings, @Nullable CertificateUse use, List<String> configuredNames, HostNames names) {
+        this(settings, use, configuredNames, names, false);
+    }
+
+    private Tls(
+            TlsSettings settings,
+            @Nullable CertificateUse use,
+            List<String> configuredNames,
+            HostNames names,
+            boolean onlyListens) {
+        this.onlyListens = onlyListens;
         this.settings = settings;
         this.use = use;
         this.names = names;
@@ -91,6 +102,11 @@ public final class Tls {
     /** Loads the files of a server. Throws a {@link ConfigException} also if its peers would reject the certificate. */
     public static Tls ofServer(TlsSettings settings, CertificateUse use, HostNames names) {
         return new Tls(settings, use, use.address().names(), names);
+    }
+
+    /** Loads the files of a port whose clients present no certificate. Throws a {@link ConfigException} that names any unusable file. */
+    public static Tls ofListener(TlsSettings.Identity identity) {
+        return new Tls(new TlsSettings(identity.certificate(), identity, ""), null, List.of(), HostNames.SYSTEM, true);
     }
 
     /** Creates the engine for an inbound connection. The settings must have an identity. */
@@ -178,7 +194,9 @@ public final class Tls {
             PemFiles.KeyAndChain own = PemFiles.identity(identity);
             CertificateCheck check = new CertificateCheck(settings, identity.certificate(), own.chain(), trusted);
             List<String> warnings = List.of();
-            if (use == null) {
+            if (onlyListens) {
+                check.requireUsableByListener(Instant.now());
+            } else if (use == null) {
                 check.requireUsableByClient(Instant.now());
             } else {
                 warnings = check.requireUsableByServer(use, trust, names, Instant.now());
@@ -189,7 +207,7 @@ public final class Tls {
             SslContext accepting = SslContextBuilder.forServer(own.key(), own.chain())
                     .sslProvider(SslProvider.JDK)
                     .trustManager(trusted)
-                    .clientAuth(ClientAuth.OPTIONAL)
+                    .clientAuth(onlyListens ? ClientAuth.NONE : ClientAuth.OPTIONAL)
                     .build();
             return new Loaded(
                     state,

@@ -107,6 +107,14 @@ public final class Onebox implements AutoCloseable {
         }
     }
 
+    /** Stops a replica server as SIGTERM does: it notifies the meta leader, so failover is immediate. */
+    public void stopReplicaServerGracefully(int index) {
+        ReplicaServer server = replicaServers.remove(index);
+        if (server != null) {
+            server.leave();
+        }
+    }
+
     @Override
     public void close() {
         for (int i = 0; i < layout.replicaServers().size(); i++) {

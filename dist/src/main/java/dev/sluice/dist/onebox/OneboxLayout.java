@@ -5,6 +5,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.disk.DataDirectory;
 import java.io.IOException;
@@ -38,6 +39,9 @@ public record OneboxLayout(
 
     /** The name of the onebox's block store provider, which accesses local files by absolute path. */
     public static final String PROVIDER = "local_service";
+
+    /** The override that sets the port of the Redis gateway. */
+    public static final String REDIS_PORT_OPTION = "redis_gateway.port";
 
     private static final String HOST = "127.0.0.1";
 
@@ -91,6 +95,16 @@ public record OneboxLayout(
         Config replica = Config.of(
                 ReplicaOptions.schema(), OneboxOptions.known(ReplicaOptions.schema(), replicaOptions(0), overrides));
         var unused = DataDirectory.parse(replica.get(ReplicaOptions.DATA_DIRS));
+        var unusedGateway = gatewayConfig();
+    }
+
+    /** Returns the configuration of a Redis gateway for this cluster. It has no HTTP port, unless an override sets one. */
+    public Config gatewayConfig() {
+        Map<String, String> options = new LinkedHashMap<>();
+        options.put("meta_server.server_list", list(metaServers));
+        options.put("redis_gateway.http_port", "0");
+        options.putAll(overrides);
+        return Config.of(GatewayOptions.schema(), OneboxOptions.known(GatewayOptions.schema(), options, overrides));
     }
 
     /** Throws if any server's address is already in use. */

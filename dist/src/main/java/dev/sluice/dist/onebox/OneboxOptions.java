@@ -3,6 +3,7 @@ package dev.sluice.dist.onebox;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -38,18 +39,22 @@ final class OneboxOptions {
         return ini.toString();
     }
 
-    /** Throws if an option is unknown to both server types. */
+    /** Throws if an option is unknown to all server types. */
     static void requireKnown(Iterable<String> names) {
         for (String name : names) {
-            if (!has(MetaOptions.schema(), name) && !has(ReplicaOptions.schema(), name)) {
-                throw new ConfigException(
-                        "unknown option " + name + ": expected section.name of a meta server or replica server option");
+            if (!has(MetaOptions.schema(), name)
+                    && !has(ReplicaOptions.schema(), name)
+                    && !has(GatewayOptions.schema(), name)) {
+                throw new ConfigException("unknown option " + name
+                        + ": expected section.name of a meta server, replica server or Redis gateway option");
             }
         }
     }
 
     private static boolean has(ConfigSchema schema, String name) {
-        return name.startsWith(PROVIDERS)
+        return (name.startsWith(PROVIDERS)
+                        && schema.options().stream()
+                                .anyMatch(option -> option.section().startsWith(PROVIDERS)))
                 || schema.options().stream().anyMatch(option -> (option.section() + "." + option.name()).equals(name));
     }
 }

@@ -13,6 +13,7 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.shell.ShellSyntax;
 import java.io.ByteArrayOutputStream;
@@ -51,7 +52,7 @@ final class GuidesTest {
 
     /** Commands of Sluice that are only parsed, with the reason. */
     private static final Map<String, String> ONLY_PARSED = Map.of(
-            "sluice (onebox|demo|meta-server|replica-server|meta-alone)\\b",
+            "sluice (onebox|demo|meta-server|replica-server|redis-gateway|meta-alone)\\b",
             "starts servers, or needs a stopped one",
             "sluice doctor",
             "its exit code depends on the machine",
@@ -75,6 +76,7 @@ final class GuidesTest {
             "^(sudo(?! -u sluice sluice)|sudoedit|tar|cd|export|openssl|spark-submit|mvn|curl --cacert) ",
                     "is another program",
             "sluice (test|package|plugin)\\b", "runs Maven",
+            "^(redis-cli|python3 -c .import redis)", "needs a Redis client; RedisGatewayTest runs those",
             "sluice benchmark", "ManualBenchmarksTest parses it");
 
     private static final String NO_SLOTS =
@@ -271,6 +273,12 @@ final class GuidesTest {
         assertThat(examples).hasSizeGreaterThan(3);
         for (String example : examples) {
             Path file = Files.writeString(directory.resolve("example.ini"), example);
+            if (example.contains("[redis_gateway]")) {
+                assertThatCode(() -> Config.load(file, GatewayOptions.schema()))
+                        .as(example)
+                        .doesNotThrowAnyException();
+                continue;
+            }
             // A section of only one server, such as [apps.meta], shows for which server the example is.
             if (!example.matches("(?s).*\\[(apps\\.replica|replication|pegasus\\.server)].*")) {
                 assertThatCode(() -> Config.load(file, MetaOptions.schema()))

@@ -15,11 +15,14 @@ import dev.sluice.common.config.Option;
 import dev.sluice.common.metrics.MetricEntity;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.dist.Sluice;
+import dev.sluice.dist.onebox.FreePorts;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.meta.admin.AppEnvs;
+import dev.sluice.redis.GatewayOptions;
+import dev.sluice.redis.RedisGateway;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.shell.ShellSyntax;
 import java.io.IOException;
@@ -61,6 +64,8 @@ final class ReferenceTest {
     private static SluiceClient client;
     private static HostPort meta;
     private static HostPort replica;
+    private static RedisGateway gateway;
+    private static HostPort gatewayHttp;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
@@ -72,10 +77,20 @@ final class ReferenceTest {
         // The metrics of a replica exist only while there is one.
         client.admin().createApp("sample", 1, 1, Map.of(), false);
         client.admin().awaitHealthy("sample", TIMEOUT_MS);
+        List<HostPort> ports = FreePorts.find(2);
+        gatewayHttp = ports.get(1);
+        gateway = RedisGateway.start(onebox.layout()
+                .with(Map.of(
+                        "redis_gateway.port",
+                        "" + ports.get(0).port(),
+                        "redis_gateway.http_port",
+                        "" + gatewayHttp.port()))
+                .gatewayConfig());
     }
 
     @AfterAll
     static void stop() {
+        gateway.close();
         client.close();
         onebox.close();
     }
@@ -176,6 +191,7 @@ final class ReferenceTest {
                 """);
         addOptions(page, "Meta server", MetaOptions.schema());
         addOptions(page, "Replica server", ReplicaOptions.schema());
+        addOptions(page, "Redis gateway", GatewayOptions.schema());
         page.check("options.md");
     }
 
@@ -215,6 +231,7 @@ final class ReferenceTest {
                 """);
         addMetrics(page.heading(2, "Meta server"), meta, onebox.metaMetrics(0));
         addMetrics(page.heading(2, "Replica server"), replica, onebox.replicaMetrics(0));
+        addMetrics(page.heading(2, "Redis gateway"), gateway.metrics());
         page.heading(2, "Metrics for Pegasus tools").markdown("""
                 A replica server returns these metrics only in [Pegasus' JSON format](pegasus-compatibility.md#metrics), in addition to its metrics without labels.
                 """);
@@ -235,6 +252,10 @@ final class ReferenceTest {
         // The RPC metrics are registered with the first reply.
         client.admin().remoteCommand(server, "help", List.of());
         await().until(() -> metrics.scrape().contains("rpc_server_header_errors"));
+        addMetrics(page, metrics);
+    }
+
+    private static void addMetrics(ReferencePage page, Metrics metrics) {
         page.table("metric", "type", "labels");
         List<String> described = new ArrayList<>();
         for (Metrics.Description metric : metrics.descriptions()) {
@@ -289,6 +310,10 @@ final class ReferenceTest {
             routes.forEach((path, help) ->
                     page.row(help.replaceFirst("^POST: ", ""), code(path), help.startsWith("POST: ") ? "POST" : "GET"));
         });
+        page.heading(2, "Redis gateway")
+                .markdown("The [gateway](../redis.md) serves only these routes, on its `http_port`.");
+        page.table("path", "method");
+        routes(gatewayHttp).forEach((path, help) -> page.row(help, code(path), "GET"));
         page.check("http.md");
     }
 

@@ -9,6 +9,8 @@ import dev.sluice.client.ScheduleChange;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.rpc.server.RpcMeter;
+import dev.sluice.integration.redis.RespClient;
+import dev.sluice.integration.redis.TestGateway;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import io.netty.pkitesting.CertificateBuilder;
@@ -81,6 +83,7 @@ class AlertsTest {
     void everyAlertFiresForItsFaultAndForNoOther() throws Exception {
         thresholds();
         slowReads();
+        gatewayReads();
         loads();
         metaServerDown();
         replicaServerRestarts();
@@ -156,6 +159,21 @@ class AlertsTest {
                         },
                         now -> readsAbove(now, "0.1") > readsAbove(many, "0.1"));
         promtool.expect("delayed reads other than get", many, delayed, "SluiceReadsSlow");
+    }
+
+    private void gatewayReads() throws Exception {
+        try (TestGateway gateway = TestGateway.start(List.of(cluster.metaServer()));
+                RespClient redis = new RespClient(gateway.port())) {
+            List<HostPort> targets = List.of(cluster.metaServer(), HostPort.parse("127.0.0.1:" + gateway.httpPort()));
+            Scrape idle = Scrape.of(targets).withFreeSpace(0.5);
+            assertThat(redis.ask("GET", APP + ":missing")).isEqualTo("$-1");
+            assertThat(redis.ask("SET", APP + ":key", "value")).startsWith("-READONLY");
+            Scrape healthy = Scrape.of(targets).withFreeSpace(0.5);
+            promtool.expect("a missing key and a refused write", idle, healthy);
+            assertThat(redis.ask("GET", "missing:key")).startsWith("-ERR");
+            promtool.expect(
+                    "failed gateway reads", healthy, Scrape.of(targets).withFreeSpace(0.5), "SluiceGatewayReadsFail");
+        }
     }
 
     /** Records 1,000 reads in a server's own histogram, because real reads cannot be given exact latencies. */

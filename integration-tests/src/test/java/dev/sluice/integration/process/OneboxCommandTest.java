@@ -8,6 +8,7 @@ import dev.sluice.dist.onebox.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,8 +30,9 @@ final class OneboxCommandTest {
     void reportsReadyStopsOnSigtermAndKeepsItsData() throws Exception {
         HostPort meta = FreePorts.find(1, 1000).get(0);
         HostPort replica = FreePorts.find(1).get(0);
+        HostPort redis = FreePorts.find(1).get(0);
 
-        try (RunningCommand first = onebox(meta, replica)) {
+        try (RunningCommand first = onebox(meta, replica, redis)) {
             assertThat(first.firstLine()).startsWith("ready meta=[" + meta + "]");
             assertThat(shell(meta, "create kept -p 2 -r 1; use kept; set a b c"))
                     .isZero();
@@ -38,11 +40,16 @@ final class OneboxCommandTest {
         }
         assertThat(log()).contains("Replica server " + replica + " is shut down", "Meta server " + meta + " stopped");
 
-        try (RunningCommand second = onebox(meta, replica)) {
+        try (RunningCommand second = onebox(meta, replica, redis)) {
             assertThat(second.firstLine()).startsWith("ready ");
             Path output = directory.resolve("output");
             assertThat(shell(meta, "use kept; get a b", output)).isZero();
             assertThat(output).content().contains("\"c\"");
+            try (Socket socket = new Socket(redis.host(), redis.port())) {
+                socket.getOutputStream().write("HGET kept:a b\r\n".getBytes(UTF_8));
+                socket.shutdownOutput();
+                assertThat(socket.getInputStream()).hasBinaryContent("$1\r\nc\r\n".getBytes(UTF_8));
+            }
             assertThat(second.terminate()).isEqualTo(SIGTERM);
         }
     }
@@ -50,7 +57,7 @@ final class OneboxCommandTest {
     /** The exit code of a process terminated by SIGTERM: 128 + 15. */
     private static final int SIGTERM = 143;
 
-    private RunningCommand onebox(HostPort meta, HostPort replica) throws IOException {
+    private RunningCommand onebox(HostPort meta, HostPort replica, HostPort redis) throws IOException {
         return new RunningCommand(command(
                         "onebox",
                         "--dir",
@@ -60,7 +67,9 @@ final class OneboxCommandTest {
                         "--meta-port",
                         Integer.toString(meta.port()),
                         "--replica-port",
-                        Integer.toString(replica.port()))
+                        Integer.toString(replica.port()),
+                        "--redis-port",
+                        Integer.toString(redis.port()))
                 .redirectError(directory.resolve("errors").toFile())
                 .start());
     }

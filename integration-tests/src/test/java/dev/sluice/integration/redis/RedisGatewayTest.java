@@ -1,0 +1,423 @@
+package dev.sluice.integration.redis;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.client.Cell;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
+import dev.sluice.common.HostPort;
+import dev.sluice.dist.onebox.FreePorts;
+import dev.sluice.dist.onebox.Onebox;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.SharedCluster;
+import dev.sluice.integration.redis.RespClient.Value;
+import dev.sluice.shell.OpenShell;
+import dev.sluice.shell.load.LoadCommand;
+import dev.sluice.testing.Effort;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** The gateway in front of one cluster: compared with Valkey, at its limits, and with real clients. */
+@Tag("long")
+@Timeout(300)
+final class RedisGatewayTest {
+    private static final String LARGE = "x".repeat(900_000);
+
+    @TempDir
+    private static Path directory;
+
+    private static Onebox onebox;
+    private static SluiceClient client;
+    private static List<HostPort> meta;
+    private static TestGateway gateway;
+
+    @BeforeAll
+    static void start() throws IOException {
+        onebox = Onebox.start(OneboxLayout.onFreePorts(directory, 3, 3));
+        meta = onebox.layout().metaServers();
+        client = SluiceClient.connect(meta, ClientOptions.DEFAULTS.withTimeoutMs(30_000));
+        gateway = TestGateway.start(meta);
+        SharedCluster.makeHealthy(onebox, client);
+        Table shared = create("shared", 2, 3);
+        put(shared, "small", "", "value");
+        put(shared, "large", "", LARGE);
+    }
+
+    @BeforeEach
+    void makeClusterHealthy() throws IOException {
+        SharedCluster.makeHealthy(onebox, client);
+    }
+
+    @AfterAll
+    static void stop() {
+        gateway.close();
+        client.close();
+        onebox.close();
+    }
+
+    @Test
+    void repliesEqualThoseOfValkey() throws Exception {
+        int port = FreePorts.find(1).get(0).port();
+        Process server = new ProcessBuilder(
+                        Programs.cached("conda/bin/valkey-server"),
+                        "--bind",
+                        "127.0.0.1",
+                        "--port",
+                        "" + port,
+                        "--save",
+                        "",
+                        "--dir",
+                        directory.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("valkey.log").toFile())
+                .start();
+        try {
+            await().ignoreExceptions().untilAsserted(() -> new RespClient(port).close());
+            long first = Long.getLong("sluice.seeds.first", 0);
+            for (long seed = first; seed < first + Effort.seeds(2, 20); seed++) {
+                String app = "oracle" + seed;
+                boolean isVerbatim = seed % 2 == 1;
+                try (TestGateway own = TestGateway.start(meta, "app", isVerbatim ? app : "");
+                        RespClient ours = own.connect();
+                        RespClient valkey = new RespClient(port)) {
+                    compare(seed, create(app, 4, 1), isVerbatim ? "" : app + ":", ours, valkey);
+                }
+                client.admin().dropApp(app, 0);
+            }
+        } finally {
+            server.destroyForcibly().waitFor();
+        }
+    }
+
+    private static void compare(long seed, Table table, String prefix, RespClient ours, RespClient valkey)
+            throws IOException {
+        GeneratedCommands generated = new GeneratedCommands(seed, prefix);
+        List<List<String>> writes = new ArrayList<>(List.of(List.of("FLUSHALL")));
+        generated.strings.forEach((key, value) -> {
+            put(table, key, "", value);
+            writes.add(List.of("SET", prefix + key, value));
+        });
+        // Valkey keeps the fields of a small hash in the order of their insertion, which is sorted here.
+        generated.hashes.forEach((key, fields) -> {
+            putAll(table, key, fields);
+            fields.forEach((field, value) -> writes.add(List.of("HSET", prefix + key, field, value)));
+        });
+        assertThat(valkey.pipeline(writes)).noneMatch(reply -> reply.type() == '-');
+        for (String protocol : List.of("2", "3")) {
+            for (RespClient each : List.of(ours, valkey)) {
+                each.pipeline(List.of(List.of("RESET"), List.of("HELLO", protocol)));
+            }
+            for (int round = 0; round < 10; round++) {
+                String pattern = generated.pattern(round % 2 == 0 ? prefix : prefix.replace(":", "?"));
+                String type = round % 3 == 0 ? "hash" : "string";
+                assertThat(ours.scan("SCAN", "0", "MATCH", pattern, "COUNT", "30", "TYPE", type))
+                        .as("seed %d: %s", seed, pattern)
+                        .containsExactlyInAnyOrderElementsOf(valkey.scan("SCAN", "0", "MATCH", pattern, "TYPE", type));
+                assertThat(ours.call("KEYS", pattern).texts())
+                        .containsExactlyInAnyOrderElementsOf(
+                                valkey.call("KEYS", pattern).texts());
+            }
+            for (String key : generated.hashes.keySet()) {
+                String[] scan = {"HSCAN", prefix + key, "0", "MATCH", generated.pattern("")};
+                assertThat(ours.call(scan))
+                        .as("seed %d: %s", seed, List.of(scan))
+                        .isEqualTo(valkey.call(scan));
+            }
+            for (int round = 0; round < 100; round++) {
+                List<List<String>> commands = generated.pipeline();
+                List<Value> expected = valkey.pipeline(commands);
+                List<Value> found = ours.pipeline(commands);
+                for (int i = 0; i < commands.size(); i++) {
+                    assertThat(withoutMessages(found.get(i)))
+                            .as("seed %d, RESP%s: command %d of %s", seed, protocol, i, commands)
+                            .isEqualTo(withoutMessages(expected.get(i)));
+                }
+            }
+        }
+    }
+
+    /** Keeps only the code of each error. */
+    private static Value withoutMessages(Value reply) {
+        return new Value(
+                reply.type(),
+                reply.type() == '-' ? reply.text().split(" ", 2)[0] : reply.text(),
+                reply.elements().stream().map(RedisGatewayTest::withoutMessages).toList());
+    }
+
+    @Test
+    void realClientsReadThroughReplaceRollbackRenameAndRestarts() throws Exception {
+        create("users", 2, 3);
+        load("users", "v1");
+        try (RealClients clients = new RealClients()) {
+            clients.start(gateway.port());
+            clients.awaitVersion("v1");
+            load("users", "v2");
+            clients.awaitVersion("v2");
+            shell("rollback_bulk_load -a users -w");
+            clients.awaitVersion("v1");
+            create("users_next", 4, 3);
+            load("users_next", "v3");
+            shell("rename users_next users --replace");
+            clients.awaitVersion("v3");
+            for (int i = 0; i < 3; i++) {
+                shell("safe_to_stop " + meta.get(i) + " --wait 60");
+                onebox.stopMetaServer(i);
+                clients.awaitVersion("v3");
+                onebox.startMetaServer(i);
+            }
+            for (int i = 0; i < 3; i++) {
+                shell("safe_to_stop " + onebox.layout().replicaServers().get(i) + " --wait 60");
+                onebox.stopReplicaServerGracefully(i);
+                clients.awaitVersion("v3");
+                onebox.startReplicaServer(i);
+            }
+            SharedCluster.makeHealthy(onebox, client);
+            clients.awaitVersion("v3");
+        }
+    }
+
+    @Test
+    void anUnavailablePartitionFailsOnlyItsOwnKeys() throws IOException {
+        Table table = create("single", 8, 1);
+        List<String> keys = IntStream.range(0, 40).mapToObj(i -> "single:" + i).toList();
+        keys.forEach(key -> put(table, key.substring("single:".length()), "", "value"));
+        try (TestGateway impatient = TestGateway.start(meta, "read_timeout_ms", "1500");
+                RespClient redis = impatient.connect()) {
+            assertThat(redis.ask("GET", keys.get(0))).isEqualTo("$value");
+            onebox.stopReplicaServer(0);
+            List<List<String>> commands = new ArrayList<>();
+            keys.forEach(key -> commands.addAll(List.of(List.of("GET", key), List.of("EXISTS", key))));
+            commands.add(Stream.concat(Stream.of("MGET"), keys.stream()).toList());
+            commands.add(List.of("KEYS", "single:*"));
+            List<String> replies = redis.pipeline(commands).stream()
+                    .map(reply -> withoutMessages(reply).toString())
+                    .toList();
+            assertThat(replies).containsOnly("$value", ":1", "-ERR").endsWith("-ERR", "-ERR");
+        }
+        SharedCluster.makeHealthy(onebox, client);
+        client.admin().dropApp("single", 0);
+    }
+
+    @Test
+    void refusalsKeepTheConnectionOpen() throws IOException {
+        try (RespClient redis = gateway.connect()) {
+            assertThat(redis.ask("SET", "shared:small", LARGE)).startsWith("-READONLY ");
+            assertThat(redis.ask("LRANGE", "shared:small", "0", "1")).startsWith("-ERR unknown command 'LRANGE'");
+            for (String command : List.of("GET", "MGET", "HGETALL", "HLEN", "EXISTS", "TYPE", "TTL", "KEYS")) {
+                assertThat(redis.ask(command, "sharde:small"))
+                        .startsWith("-ERR ")
+                        .contains("'sharde' does not exist");
+            }
+            assertThat(redis.ask("GET", "small")).startsWith("-ERR the key 'small' names no app");
+            assertThat(redis.ask("GET", "shared:" + "k".repeat(70_000))).startsWith("-ERR hash key of 70000 bytes");
+            assertThat(redis.ask("SCAN", "12345")).startsWith("-ERR invalid cursor 12345");
+            assertThat(redis.ask("SELECT", "1")).startsWith("-ERR ");
+            assertThat(redis.pipeline(List.of(
+                                    List.of("MULTI"),
+                                    List.of("GET", "sharde:a"),
+                                    List.of("GET", "shared:small"),
+                                    List.of("EXEC")))
+                            .get(3)
+                            .toString())
+                    .matches("\\*\\[-ERR .*, \\$value]");
+            redis.sendRaw("get shared:small\r\n*1\r\n$x\r\n");
+            assertThat(redis.read()).hasToString("$value");
+            assertThat(redis.read().text()).startsWith("ERR Protocol error");
+            assertThatThrownBy(redis::read).isInstanceOf(IOException.class);
+        }
+        assertThat(gateway.healthStatus()).isEqualTo(200);
+    }
+
+    @Test
+    void aKeyMayHaveAStringAndALargeHash() throws IOException {
+        Table table = client.table("shared");
+        Map<String, String> fields = new TreeMap<>();
+        IntStream.range(0, 7000).forEach(i -> fields.put("f" + i, "v" + i));
+        putAll(table, "both", fields);
+        ClientException.await(table.put(bytes("both"), bytes(""), bytes("text"), 5000));
+        ClientException.await(table.put(bytes("both"), bytes("f1"), bytes("v1"), 9000));
+        List<String> flat = fields.entrySet().stream()
+                .flatMap(field -> Stream.of(field.getKey(), field.getValue()))
+                .toList();
+        try (RespClient redis = gateway.connect()) {
+            assertThat(redis.call("HGETALL", "shared:both").texts()).isEqualTo(flat);
+            assertThat(redis.scan("HSCAN", "shared:both", "0", "COUNT", "500")).isEqualTo(flat);
+            assertThat(redis.ask("HLEN", "shared:both")).isEqualTo(":7000");
+            assertThat(redis.ask("HGET", "shared:both", "")).isEqualTo("$-1");
+            assertThat(redis.ask("GET", "shared:both")).isEqualTo("$text");
+            assertThat(redis.ask("TYPE", "shared:both")).isEqualTo("+string");
+            assertThat(redis.call("HRANDFIELD", "shared:both", "5").texts())
+                    .hasSize(5)
+                    .doesNotHaveDuplicates()
+                    .isSubsetOf(fields.keySet());
+            assertThat(redis.ask("TTL", "shared:both")).matches(":(4\\d{3}|5000)");
+            assertThat(redis.ask("HTTL", "shared:both", "FIELDS", "3", "f1", "f2", "g"))
+                    .matches("\\*\\[:(8\\d{3}|9000), :-1, :-2]");
+            String cursor =
+                    redis.call("HSCAN", "shared:both", "0").elements().get(0).text();
+            assertThat(redis.ask("HSCAN", "shared:small", cursor)).startsWith("-ERR invalid cursor");
+            assertThat(redis.ask("SCAN", cursor)).startsWith("-ERR invalid cursor");
+        }
+    }
+
+    @Test
+    void aScanMissesNoKeyWhenTheNameMovesToAnAppWithOtherPartitions() throws IOException {
+        List<String> keys = IntStream.range(0, 40).mapToObj(i -> "k" + i).toList();
+        for (Table table : List.of(create("moving", 4, 1), create("moved", 2, 1))) {
+            keys.forEach(key -> put(table, key, "", table.name()));
+        }
+        try (TestGateway own = TestGateway.start(meta, "app", "moving");
+                RespClient redis = own.connect()) {
+            Value page = redis.call("SCAN", "0", "COUNT", "25");
+            shell("rename moved moving --replace --force");
+            await().until(() -> redis.ask("GET", "k0").equals("$moved"));
+            Set<String> found = new HashSet<>(page.elements().get(1).texts());
+            found.addAll(redis.scan("SCAN", page.elements().get(0).text()));
+            assertThat(found).containsExactlyInAnyOrderElementsOf(keys);
+        }
+        client.admin().dropApp("moving", 0);
+    }
+
+    @Test
+    void aPipelineIsCombinedAndAnsweredInOrder() throws IOException {
+        List<List<String>> commands = new ArrayList<>();
+        IntStream.range(0, 10_000)
+                .forEach(i -> commands.addAll(List.of(List.of("GET", "shared:small"), List.of("ECHO", "" + i))));
+        try (TestGateway own = TestGateway.start(meta, "hedge_delay_ms", "50");
+                RespClient redis = own.connect()) {
+            List<Value> replies = redis.pipeline(commands);
+            for (int i = 0; i < replies.size(); i++) {
+                assertThat(replies.get(i).text()).isEqualTo(i % 2 == 0 ? "value" : "" + i / 2);
+            }
+            assertThat(own.metric("redis_batch_reads")).isLessThan(200);
+        }
+    }
+
+    @Test
+    void largeRepliesAreWholeOrAnError() throws IOException {
+        Table table = client.table("shared");
+        IntStream.range(0, 80).forEach(i -> put(table, "huge", "f" + i, LARGE));
+        try (TestGateway own = TestGateway.start(meta, "reply_bytes_max", "2M");
+                RespClient redis = own.connect()) {
+            assertThat(redis.pipeline(Collections.nCopies(80, List.of("GET", "shared:large"))))
+                    .allMatch(reply -> reply.text().equals(LARGE));
+            assertThat(redis.ask("MGET", "shared:large", "shared:large", "shared:large"))
+                    .startsWith("-ERR the reply exceeds reply_bytes_max");
+            // This hash exceeds the servers' limit, which fails the whole request to its partition.
+            List<Value> replies = redis.pipeline(List.of(
+                    List.of("STRLEN", "shared:huge"),
+                    List.of("HGETALL", "shared:huge"),
+                    List.of("HSTRLEN", "shared:huge", "f1")));
+            assertThat(replies)
+                    .map(reply -> withoutMessages(reply).toString())
+                    .containsExactly(":0", "-ERR", ":" + LARGE.length());
+        }
+    }
+
+    @Test
+    void aClientThatDoesNotReadIsPausedAndDelaysNobody() throws IOException {
+        try (TestGateway own = TestGateway.start(meta, "reply_bytes_max", "1M", "connections_max", "2");
+                RespClient other = own.connect()) {
+            try (RespClient deaf = own.connect()) {
+                deaf.send(Collections.nCopies(40, List.of("GET", "shared:large")));
+                await().until(() -> own.metric("redis_reply_bytes") > 1 << 20);
+                for (int i = 0; i < 100; i++) {
+                    assertThat(other.ask("GET", "shared:small")).isEqualTo("$value");
+                }
+                assertThat(own.metric("redis_memory_bytes")).isBetween(1e6, 12e6);
+                try (RespClient third = own.connect()) {
+                    assertThat(third.read()).hasToString("-ERR max number of clients reached");
+                }
+            }
+            await().until(() -> own.metric("redis_memory_bytes") == 0 && own.metric("redis_connections") == 1);
+        }
+    }
+
+    @Test
+    void requestsAndTransactionsAreBounded() throws IOException {
+        try (TestGateway own = TestGateway.start(meta, "request_bytes_max", "16K");
+                RespClient redis = own.connect()) {
+            String word = "w".repeat(10_000);
+            assertThat(redis.pipeline(
+                            List.of(List.of("MULTI"), List.of("ECHO", word), List.of("ECHO", word), List.of("EXEC"))))
+                    .map(reply -> withoutMessages(reply).toString())
+                    .containsExactly("+OK", "+QUEUED", "-ERR", "-EXECABORT");
+            redis.sendRaw("*2\r\n$4\r\nECHO\r\n$20000\r\n");
+            assertThat(redis.read().text()).contains("exceeds the limit of 16384 bytes");
+        }
+    }
+
+    @Test
+    void aGatewayWithoutAClusterIsUnhealthy() throws IOException {
+        try (TestGateway alone = TestGateway.start(FreePorts.find(1), "read_timeout_ms", "200");
+                RespClient redis = alone.connect()) {
+            assertThat(redis.ask("GET", "shared:small")).startsWith("-ERR ");
+            assertThat(alone.healthStatus()).isEqualTo(503);
+        }
+    }
+
+    private static void load(String app, String version) throws IOException {
+        String rows = IntStream.range(0, 8)
+                .mapToObj(i -> i + ",version," + version + "\n")
+                .collect(Collectors.joining("", "hash_key,sort_key,value\n", ""));
+        Path file = Files.writeString(directory.resolve(version + ".csv"), rows);
+        StringWriter output = new StringWriter();
+        int code = new CommandLine(new LoadCommand())
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(file.toString(), "--meta=" + TestGateway.joined(meta), "--app=" + app, "--mode=replace");
+        assertThat(code).as("%s", output).isZero();
+    }
+
+    private static void shell(String line) {
+        OpenShell.Result result = new OpenShell(client).run("shared", line);
+        assertThat(result.code()).as(result.output()).isZero();
+    }
+
+    private static Table create(String app, int partitions, int replicas) {
+        client.admin().createApp(app, partitions, replicas, Map.of(), false);
+        client.admin().awaitHealthy(app, 60_000);
+        return client.table(app);
+    }
+
+    private static void put(Table table, String hashKey, String sortKey, String value) {
+        putAll(table, hashKey, Map.of(sortKey, value));
+    }
+
+    private static void putAll(Table table, String hashKey, Map<String, String> rows) {
+        List<Cell> cells = rows.entrySet().stream()
+                .map(row -> new Cell(bytes(row.getKey()), bytes(row.getValue())))
+                .toList();
+        ClientException.await(table.multiPut(bytes(hashKey), cells, 0));
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(ISO_8859_1);
+    }
+}

@@ -1,0 +1,65 @@
+package dev.sluice.integration.redis;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.config.Config;
+import dev.sluice.dist.onebox.FreePorts;
+import dev.sluice.redis.GatewayOptions;
+import dev.sluice.redis.RedisGateway;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** A gateway on free ports. */
+public record TestGateway(RedisGateway server, int port, int httpPort) implements AutoCloseable {
+    /** Starts a gateway. The options are alternating names and values of the section {@code redis_gateway}. */
+    public static TestGateway start(List<HostPort> metaServers, String... options) throws IOException {
+        List<HostPort> ports = FreePorts.find(2);
+        Map<String, String> all = new HashMap<>();
+        all.put("meta_server.server_list", joined(metaServers));
+        all.put("redis_gateway.port", "" + ports.get(0).port());
+        all.put("redis_gateway.http_port", "" + ports.get(1).port());
+        for (int i = 0; i < options.length; i += 2) {
+            all.put("redis_gateway." + options[i], options[i + 1]);
+        }
+        return new TestGateway(
+                RedisGateway.start(Config.of(GatewayOptions.schema(), all)),
+                ports.get(0).port(),
+                ports.get(1).port());
+    }
+
+    static String joined(List<HostPort> addresses) {
+        return addresses.stream().map(HostPort::toString).collect(Collectors.joining(","));
+    }
+
+    RespClient connect() throws IOException {
+        return new RespClient(port);
+    }
+
+    public double metric(String name) {
+        return server.metrics().values().stream()
+                .filter(value -> value.name().equals(name))
+                .findFirst()
+                .orElseThrow()
+                .value();
+    }
+
+    public int healthStatus() throws IOException {
+        HttpURLConnection connection = (HttpURLConnection)
+                URI.create("http://127.0.0.1:" + httpPort + "/health").toURL().openConnection(Proxy.NO_PROXY);
+        try {
+            return connection.getResponseCode();
+        } finally {
+            connection.disconnect();
+        }
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}

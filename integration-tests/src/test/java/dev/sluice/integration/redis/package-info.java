@@ -1,0 +1,5 @@
+/** Tests of the Redis gateway. */
+@NullMarked
+package dev.sluice.integration.redis;
+
+import org.jspecify.annotations.NullMarked;

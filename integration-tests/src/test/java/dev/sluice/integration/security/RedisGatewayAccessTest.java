@@ -1,0 +1,106 @@
+package dev.sluice.integration.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.security.TlsSettings;
+import dev.sluice.dist.onebox.FreePorts;
+import dev.sluice.integration.redis.RespClient;
+import dev.sluice.integration.redis.TestGateway;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import javax.net.SocketFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** TLS, passwords and access control of the Redis gateway. */
+@Tag("long")
+final class RedisGatewayAccessTest {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void clientsNeedTlsAndAPasswordAndReadAsTheGateway() throws Exception {
+        try (SecureCluster cluster = new SecureCluster(directory)) {
+            cluster.create("open", "", "", "gateway");
+            cluster.create("closed", "", "", "carl");
+            cluster.run("root", "open", "set key field value");
+            TlsSettings.Identity own = cluster.tls("gateway").identity();
+            TestCertificateAuthority outer = new TestCertificateAuthority(directory, "outer");
+            TlsSettings.Identity port = outer.issue("redis").identity();
+            SocketFactory tls = ((JdkSslContext) SslContextBuilder.forClient()
+                            .sslProvider(SslProvider.JDK)
+                            .trustManager(outer.trusted().toFile())
+                            .build())
+                    .context()
+                    .getSocketFactory();
+            try (TestGateway gateway = TestGateway.start(
+                            List.of(cluster.meta()),
+                            "connections_max",
+                            "2",
+                            "password_file",
+                            Files.writeString(directory.resolve("passwords"), "old secret\n\nnew secret\n")
+                                    .toString(),
+                            "tls_certificate",
+                            port.certificate().toString(),
+                            "tls_key",
+                            port.key().toString(),
+                            "cluster_tls_trusted",
+                            cluster.tls("gateway").trusted().toString(),
+                            "cluster_tls_certificate",
+                            own.certificate().toString(),
+                            "cluster_tls_key",
+                            own.key().toString());
+                    RespClient redis = new RespClient(tls.createSocket("127.0.0.1", gateway.port()))) {
+                assertThat(gateway.healthStatus()).isEqualTo(200);
+                for (String command : List.of("HGETALL", "KEYS", "INFO", "ECHO", "NOSUCH")) {
+                    assertThat(redis.ask(command, "open:key")).startsWith("-NOAUTH ");
+                }
+                assertThat(redis.ask("HELLO", "3")).startsWith("-NOAUTH ");
+                assertThat(redis.ask("AUTH", "")).startsWith("-WRONGPASS ");
+                assertThat(redis.ask("AUTH", "root", "new secret")).startsWith("-WRONGPASS ");
+                assertThat(redis.ask("HELLO", "3", "AUTH", "default", "secret")).startsWith("-WRONGPASS ");
+                assertThat(gateway.metric("redis_authentication_failures")).isEqualTo(3);
+                assertThat(redis.ask("AUTH", "old secret")).isEqualTo("+OK");
+                assertThat(redis.ask("HGETALL", "open:key")).isEqualTo("*[$field, $value]");
+                assertThat(redis.ask("HGETALL", "closed:key")).startsWith("-NOPERM ");
+                assertThat(redis.ask("RESET")).isEqualTo("+RESET");
+                assertThat(redis.ask("HGETALL", "open:key")).startsWith("-NOAUTH ");
+                assertThat(redis.ask("HELLO", "3", "AUTH", "default", "new secret"))
+                        .startsWith("%");
+
+                try (RespClient idle = new RespClient(tls.createSocket("127.0.0.1", gateway.port()))) {
+                    assertThat(idle.ask("PING")).startsWith("-NOAUTH ");
+                    try (RespClient late = new RespClient(tls.createSocket("127.0.0.1", gateway.port()))) {
+                        late.sendRaw("*2\r\n$4\r\nAUTH\r\n$5000\r\n");
+                        assertThat(late.read().text()).endsWith("4096 bytes before authentication");
+                    }
+                    assertThatThrownBy(idle::read).as("has given up its place").isInstanceOf(IOException.class);
+                }
+                try (RespClient plaintext = new RespClient(gateway.port())) {
+                    assertThatThrownBy(() -> plaintext.ask("AUTH", "new secret"))
+                            .isInstanceOf(IOException.class);
+                }
+                assertThat(redis.ask("HGETALL", "open:key")).isEqualTo("%[$field, $value]");
+            }
+        }
+    }
+
+    @Test
+    void unsafeConfigurationsAreRefusedBeforeListening() throws IOException {
+        List<HostPort> meta = FreePorts.find(1);
+        assertThatThrownBy(() -> TestGateway.start(meta, "listen_host", "0.0.0.0"))
+                .hasMessageContaining("clients need a password");
+        String empty = Files.writeString(directory.resolve("empty"), "\n").toString();
+        assertThatThrownBy(() -> TestGateway.start(meta, "password_file", empty))
+                .hasMessageContaining("is empty");
+        assertThatThrownBy(() -> TestGateway.start(meta, "tls_key", empty)).hasMessageContaining("no effect without");
+    }
+}

@@ -1,0 +1,33 @@
+package dev.sluice.redis;
+
+import dev.sluice.common.metrics.LatencyMeter;
+import dev.sluice.common.metrics.Metrics;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The counters of a gateway. */
+final class GatewayMetrics {
+    final LongAdder commands;
+    final LongAdder invalidCommands;
+    final LongAdder failedCommands;
+    final LongAdder protocolErrors;
+    final LongAdder wrongPasswords;
+    final LongAdder batchReads;
+    final LongAdder replyBytes;
+    final LatencyMeter latency;
+
+    GatewayMetrics(Metrics metrics) {
+        commands = metrics.counter("redis_commands", "Commands received.");
+        invalidCommands = metrics.counter(
+                "redis_refused_commands", "Commands refused as writes, unknown, invalid or unauthenticated.");
+        failedCommands =
+                metrics.counter("redis_failed_commands", "Commands that failed because their rows could not be read.");
+        protocolErrors =
+                metrics.counter("redis_protocol_errors", "Connections closed after a malformed or oversized request.");
+        wrongPasswords =
+                metrics.counter("redis_authentication_failures", "Attempts with a wrong user name or password.");
+        batchReads = metrics.counter("redis_batch_reads", "Batch reads into which commands were combined.");
+        replyBytes = metrics.counter("redis_reply_bytes", "Bytes of replies.");
+        latency = metrics.latency(
+                "redis_read_latency", "Time that a group of pipelined commands waited for the cluster.");
+    }
+}

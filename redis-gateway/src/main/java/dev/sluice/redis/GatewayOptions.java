@@ -1,0 +1,103 @@
+package dev.sluice.redis;
+
+import dev.sluice.common.config.ConfigSchema;
+import dev.sluice.common.config.Option;
+import dev.sluice.common.config.Options;
+import java.util.List;
+
+/** The options of the Redis gateway. */
+public final class GatewayOptions {
+    private static final String SECTION = "redis_gateway";
+
+    public static final Option<List<String>> META_SERVERS = Options.list("meta_server", "server_list")
+            .defaultValue(List.of("127.0.0.1:34601"))
+            .doc("Addresses of the meta servers.");
+
+    public static final Option<String> HOST = Options.string(SECTION, "listen_host")
+            .defaultValue("127.0.0.1")
+            .doc(
+                    "Address to listen on; 0.0.0.0 for all interfaces. Any but a loopback address requires password_file.");
+
+    public static final Option<Integer> PORT = Options.integer(SECTION, "port")
+            .defaultValue(34379)
+            .range(1, 65_535)
+            .doc("Port for Redis clients.");
+
+    public static final Option<Integer> HTTP_PORT = Options.integer(SECTION, "http_port")
+            .defaultValue(34380)
+            .range(0, 65_535)
+            .doc("Port for /metrics and /health, without TLS or a password; 0 for none.");
+
+    public static final Option<String> APP = Options.string(SECTION, "app")
+            .defaultValue("")
+            .doc(
+                    "The only app to serve, whose hash keys are the Redis keys. If empty, keys have the form APP:HASH_KEY.");
+
+    public static final Option<String> PASSWORD_FILE = Options.string(SECTION, "password_file")
+            .defaultValue("")
+            .doc("File with the passwords that clients may use, one per line. It is read at startup.");
+
+    public static final Option<String> CERTIFICATE = Options.string(SECTION, "tls_certificate")
+            .defaultValue("")
+            .doc("PEM file with the certificate for Redis clients, followed by any intermediate certificates. If set, "
+                    + "clients must use TLS. Certificates and keys are reloaded when they change.");
+
+    public static final Option<String> KEY = Options.string(SECTION, "tls_key")
+            .defaultValue("")
+            .doc("PEM file with the private key of tls_certificate. If empty, the key is read from tls_certificate.");
+
+    public static final Option<String> CLUSTER_TRUSTED = Options.string(SECTION, "cluster_tls_trusted")
+            .defaultValue("")
+            .doc("PEM file with the CA certificates of the cluster. If set, connections to the cluster use TLS.");
+
+    public static final Option<String> CLUSTER_CERTIFICATE = Options.string(SECTION, "cluster_tls_certificate")
+            .defaultValue("")
+            .doc(
+                    "PEM file with the gateway's client certificate. Its common name is the gateway's user in access control.");
+
+    public static final Option<String> CLUSTER_KEY = Options.string(SECTION, "cluster_tls_key")
+            .defaultValue("")
+            .doc("PEM file with the private key of cluster_tls_certificate. If empty, the key is read from that file.");
+
+    public static final Option<String> CLUSTER_SERVER_NAME = Options.string(SECTION, "cluster_tls_server_name")
+            .defaultValue("")
+            .doc("Name expected in every server certificate. If empty, a certificate must match its server's host.");
+
+    public static final Option<Long> TIMEOUT_MS = Options.milliseconds(SECTION, "read_timeout_ms")
+            .defaultValue(5_000L)
+            .range(1L, 3_600_000L)
+            .doc("Timeout of a read from the cluster, including retries.");
+
+    public static final Option<Long> HEDGE_DELAY_MS = Options.milliseconds(SECTION, "hedge_delay_ms")
+            .defaultValue(0L)
+            .range(0L, 3_600_000L)
+            .doc("How long a read waits for the primary before it also asks a secondary, whose answer may lack the "
+                    + "latest writes; 0 for never.");
+
+    public static final Option<Integer> CONNECTIONS_MAX = Options.integer(SECTION, "connections_max")
+            .defaultValue(10_000)
+            .range(1, 1_000_000)
+            .doc("Maximum number of client connections.");
+
+    public static final Option<Integer> PIPELINE_MAX = Options.integer(SECTION, "pipeline_commands_max")
+            .defaultValue(4096)
+            .range(1, 100_000)
+            .doc("Number of unanswered commands of one connection at which the gateway pauses reading from it.");
+
+    public static final Option<Long> REQUEST_BYTES_MAX = Options.bytes(SECTION, "request_bytes_max")
+            .defaultValue(16L << 20)
+            .range(16L << 10, 1L << 30)
+            .doc("Maximum size of a command or a transaction, counting 24 bytes extra for each argument.");
+
+    public static final Option<Long> REPLY_BYTES_MAX = Options.bytes(SECTION, "reply_bytes_max")
+            .defaultValue(64L << 20)
+            .range(64L << 10, 1L << 30)
+            .doc("Maximum size of the rows of one reply, and the size of a connection's unsent replies at which its "
+                    + "commands pause.");
+
+    private GatewayOptions() {}
+
+    public static ConfigSchema schema() {
+        return ConfigSchema.of(GatewayOptions.class);
+    }
+}

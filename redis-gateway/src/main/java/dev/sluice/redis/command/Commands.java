@@ -1,0 +1,156 @@
+package dev.sluice.redis.command;
+
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The table of commands. Each thread has its own instance. */
+public final class Commands {
+    /** Commands that change data, of any type. */
+    private static final Set<String> WRITES = Set.of(String.join(
+                    " ",
+                    "append decr decrby delex delifeq getdel getex getset incr incrby incrbyfloat mset msetex msetnx psetex",
+                    "set setbit setex setnx setrange bitfield bitop hdel hexpire hexpireat hgetdel hgetex hincrby hincrbyfloat",
+                    "hmset hpersist hpexpire hpexpireat hset hsetex hsetnx copy del expire expireat flushall flushdb migrate",
+                    "move persist pexpire pexpireat rename renamenx restore sort swapdb unlink blmove blmpop blpop brpop",
+                    "brpoplpush linsert lmove lmpop lpop lpush lpushx lrem lset ltrim rpop rpoplpush rpush rpushx sadd",
+                    "sdiffstore sinterstore smove spop srem sunionstore bzmpop bzpopmax bzpopmin zadd zdiffstore zincrby",
+                    "zinterstore zmpop zpopmax zpopmin zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore",
+                    "zunionstore geoadd georadius georadiusbymember geosearchstore pfadd pfmerge xack xadd xautoclaim xclaim",
+                    "xdel xgroup xreadgroup xsetid xtrim")
+            .split(" ", -1));
+
+    /** The arity of each subcommand, by command. */
+    private static final Map<String, Map<String, Integer>> SUBCOMMANDS = Map.of(
+            "client", Map.of("id", 2, "getname", 2, "setname", 3, "setinfo", 4),
+            "config", Map.of("get", -3),
+            "command", Map.of("count", 2, "docs", -2, "info", -2, "list", 2));
+
+    /** What a command does at the moment it is accepted. */
+    interface Action {
+        Step accept(Session session, Arguments args);
+    }
+
+    /** When a command may run. */
+    enum Kind {
+        /** Reads rows; queued in a transaction. */
+        READ,
+        /** Reads no rows; queued in a transaction. */
+        LOCAL,
+        /** Runs at once in a transaction. */
+        TRANSACTION,
+        /** Like {@link #TRANSACTION}, and also before authentication. */
+        HANDSHAKE
+    }
+
+    /**
+     * @param arity the number of words, including the name; negative for a minimum
+     * @param lastKey the index of the last key; 0 if there is none, and -1 for the last word
+     */
+    record Command(String name, int arity, Kind kind, int lastKey, Action action) {}
+
+    private final Map<String, Command> byName = new LinkedHashMap<>();
+    private byte[] lastName = {};
+    private @Nullable Command last;
+
+    public Commands(Keyspace keyspace, Cursors cursors) {
+        RowCommands rows = new RowCommands(keyspace);
+        read("get", 2, 1, rows::get);
+        read("mget", -2, -1, rows::mget);
+        read("strlen", 2, 1, rows::strlen);
+        read("getrange", 4, 1, rows::getrange);
+        read("substr", 4, 1, rows::getrange);
+        read("hget", 3, 1, rows::hget);
+        read("hmget", -3, 1, rows::hmget);
+        read("hexists", 3, 1, rows::hexists);
+        read("hstrlen", 3, 1, rows::hstrlen);
+        read("hgetall", 2, 1, rows::hgetall);
+        read("hkeys", 2, 1, rows::hkeys);
+        read("hvals", 2, 1, rows::hvals);
+        read("hrandfield", -2, 1, rows::hrandfield);
+
+        KeyCommands keys = new KeyCommands(keyspace);
+        read("exists", -2, -1, keys::exists);
+        read("touch", -2, -1, keys::exists);
+        read("type", 2, 1, keys::type);
+        read("hlen", 2, 1, keys::hlen);
+        expiry("ttl", keys, KeyCommands.Expiry.SECONDS_LEFT);
+        expiry("pttl", keys, KeyCommands.Expiry.MILLISECONDS_LEFT);
+        expiry("expiretime", keys, KeyCommands.Expiry.UNIX_SECONDS);
+        expiry("pexpiretime", keys, KeyCommands.Expiry.UNIX_MILLISECONDS);
+
+        ScanCommands scans = new ScanCommands(keyspace, cursors);
+        read("scan", -2, 0, scans::scan);
+        read("keys", 2, 0, scans::keys);
+        read("hscan", -3, 1, scans::hscan);
+
+        local("ping", -1, Kind.LOCAL, (session, args) -> ServerCommands.ping(args));
+        local("echo", 2, Kind.LOCAL, (session, args) -> reads -> out -> out.bulk(args.get(1)));
+        local("select", 2, Kind.LOCAL, (session, args) -> ServerCommands.select(args));
+        local("info", -1, Kind.LOCAL, (session, args) -> ServerCommands.info(args));
+        local("config", -2, Kind.LOCAL, (session, args) -> ServerCommands.config(args));
+        local("command", -1, Kind.LOCAL, (session, args) -> ServerCommands.command(args, byName));
+        local("client", -2, Kind.LOCAL, Session::client);
+        local("unwatch", 1, Kind.LOCAL, (session, args) -> Session.OK);
+        local("multi", 1, Kind.TRANSACTION, (session, args) -> session.multi());
+        local("exec", 1, Kind.TRANSACTION, (session, args) -> session.exec());
+        local("discard", 1, Kind.TRANSACTION, (session, args) -> session.discard());
+        local("hello", -1, Kind.HANDSHAKE, Session::hello);
+        local("auth", -2, Kind.HANDSHAKE, Session::auth);
+        local("reset", 1, Kind.HANDSHAKE, (session, args) -> session.reset());
+        local("quit", -1, Kind.HANDSHAKE, (session, args) -> session.quit());
+    }
+
+    private void read(String name, int arity, int lastKey, BiFunction<Arguments, Reads, Reply> plan) {
+        byName.put(
+                name,
+                new Command(name, arity, Kind.READ, lastKey, (session, args) -> reads -> plan.apply(args, reads)));
+    }
+
+    private void expiry(String name, KeyCommands keys, KeyCommands.Expiry form) {
+        read(name, 2, 1, (args, reads) -> keys.ttl(args, reads, form));
+        read("h" + name, -5, 1, (args, reads) -> keys.httl(args, reads, form));
+    }
+
+    private void local(String name, int arity, Kind kind, Action action) {
+        byName.put(name, new Command(name, arity, kind, 0, action));
+    }
+
+    /** Returns the command of a request, or null if it is not served. */
+    @Nullable
+    Command find(Arguments args) {
+        if (last == null || !Arrays.equals(args.get(0), lastName)) {
+            last = byName.get(args.keyword(0));
+            lastName = last == null ? lastName : args.get(0);
+        }
+        return last;
+    }
+
+    /** Returns the error for an unknown subcommand or a wrong number of words, or null if there is none. */
+    static @Nullable String checkForm(Command command, Arguments args) {
+        String name = command.name();
+        Integer arity = command.arity();
+        Map<String, Integer> subcommands = command.kind() == Kind.LOCAL ? SUBCOMMANDS.get(name) : null;
+        if (subcommands != null && args.size() > 1) {
+            name += "|" + args.keyword(1);
+            arity = subcommands.get(args.keyword(1));
+            if (arity == null) {
+                return "ERR unknown subcommand '" + args.printed(1) + "': expected one of "
+                        + new TreeSet<>(subcommands.keySet());
+            }
+        }
+        boolean fits = arity > 0 ? args.size() == arity : args.size() >= -arity;
+        return fits ? null : CommandException.arity(name).getMessage();
+    }
+
+    /** Returns the error for a command that is not served. */
+    static String refusal(Arguments args) {
+        return WRITES.contains(args.keyword(0))
+                ? "READONLY You can't write against a read-only gateway. Write with 'sluice load' or the Java client."
+                : "ERR unknown command '" + args.printed(0) + "': the gateway only reads strings and hashes";
+    }
+}

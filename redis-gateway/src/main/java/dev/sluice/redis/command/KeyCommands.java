@@ -1,0 +1,147 @@
+package dev.sluice.redis.command;
+
+import dev.sluice.client.MultiGetQuery;
+import dev.sluice.client.Row;
+import dev.sluice.client.ScanOptions;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The commands about the existence, size and expiry of keys and fields. They transfer no values. */
+final class KeyCommands {
+    private static final byte[] EMPTY = {};
+    private static final ScanOptions EXPIRIES = ScanOptions.all().keysOnly().withExpiry();
+    private static final long MISSING = -2;
+    private static final long PERSISTENT = -1;
+
+    /** The forms in which commands report an expiry. */
+    enum Expiry {
+        SECONDS_LEFT,
+        MILLISECONDS_LEFT,
+        UNIX_SECONDS,
+        UNIX_MILLISECONDS;
+
+        long of(@Nullable Long unixSeconds) {
+            if (unixSeconds == null || unixSeconds == Row.NEVER) {
+                return unixSeconds == null ? MISSING : PERSISTENT;
+            }
+            long nowMs = System.currentTimeMillis();
+            return switch (this) {
+                case SECONDS_LEFT -> Math.max(0, unixSeconds - nowMs / 1000);
+                case MILLISECONDS_LEFT -> Math.max(0, 1000 * unixSeconds - nowMs);
+                case UNIX_SECONDS -> unixSeconds;
+                case UNIX_MILLISECONDS -> 1000 * unixSeconds;
+            };
+        }
+    }
+
+    private final Keyspace keyspace;
+
+    KeyCommands(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
+
+    /** Returns the type of a key whose first row has this sort key. */
+    static String typeOf(byte[] sortKey) {
+        return sortKey.length == 0 ? "string" : "hash";
+    }
+
+    Reply exists(Arguments args, Reads reads) {
+        List<Supplier<Optional<String>>> types =
+                args.from(1).stream().map(key -> readType(key, reads)).toList();
+        return out -> out.integer(
+                types.stream().filter(type -> type.get().isPresent()).count());
+    }
+
+    Reply type(Arguments args, Reads reads) {
+        Supplier<Optional<String>> type = readType(args.get(1), reads);
+        return out -> out.status(type.get().orElse("none"));
+    }
+
+    Reply hlen(Arguments args, Reads reads) {
+        Keyspace.Key key = keyspace.resolve(args.get(1));
+        Supplier<Long> count = reads.call(
+                () -> key.table().count(key.hashKey(), ScanOptions.all().from(EMPTY, false)), any -> 0);
+        return out -> out.integer(count.get());
+    }
+
+    /** A key has the expiry of its first row. */
+    Reply ttl(Arguments args, Reads reads, Expiry form) {
+        Keyspace.Key key = keyspace.resolve(args.get(1));
+        Supplier<Optional<Long>> expiry = reads.call(() -> expiryOf(key), any -> 0);
+        return out -> out.integer(form.of(expiry.get().orElse(null)));
+    }
+
+    Reply httl(Arguments args, Reads reads, Expiry form) {
+        if (!args.keyword(2).equals("fields")) {
+            throw CommandException.syntax();
+        }
+        if (args.integer(3) != args.size() - 4) {
+            throw new CommandException("ERR numfields must match the number of fields");
+        }
+        Keyspace.Key key = keyspace.resolve(args.get(1));
+        List<byte[]> fields = args.from(4);
+        Supplier<Map<byte[], Long>> expiries = reads.call(() -> expiriesOf(key, fields), found -> 64L * found.size());
+        return out -> {
+            out.array(fields.size());
+            fields.forEach(field -> out.integer(form.of(expiries.get().get(field))));
+        };
+    }
+
+    private Supplier<Optional<String>> readType(byte[] name, Reads reads) {
+        Keyspace.Key key = keyspace.resolve(name);
+        if (key.hashKey().length == 0) {
+            return reads.call(() -> expiryOf(key).thenApply(expiry -> expiry.map(any -> typeOf(EMPTY))), any -> 0);
+        }
+        MultiGetQuery first = MultiGetQuery.all().maxRows(1).keysOnly();
+        return reads.call(
+                () -> key.table().multiGet(key.hashKey(), first).thenCompose(result -> {
+                    // The server may have reached its limit among expired rows.
+                    boolean isKnown = result.complete() || !result.cells().isEmpty();
+                    return isKnown
+                            ? CompletableFuture.completedFuture(
+                                    result.cells().stream().findFirst().map(cell -> typeOf(cell.sortKey())))
+                            : firstRow(key).thenApply(found -> found.map(row -> typeOf(row.sortKey())));
+                }),
+                any -> 0);
+    }
+
+    private static CompletableFuture<Optional<Long>> expiryOf(Keyspace.Key key) {
+        if (key.hashKey().length > 0) {
+            return firstRow(key).thenApply(row -> row.map(Row::expiryUnixSeconds));
+        }
+        // The rows of the empty hash key are spread over all partitions, so only its string counts.
+        return key.table()
+                .ttl(EMPTY, EMPTY)
+                .thenApply(found -> found.map(
+                        ttl -> ttl.isForever() ? Row.NEVER : System.currentTimeMillis() / 1000 + ttl.seconds()));
+    }
+
+    private static CompletableFuture<Optional<Row>> firstRow(Keyspace.Key key) {
+        return key.table()
+                .firstRows(key.hashKey(), EXPIRIES.batchRows(1))
+                .thenApply(rows -> rows.stream().findFirst());
+    }
+
+    /** Scans the range of the fields, so that they come from one snapshot. */
+    private static CompletableFuture<Map<byte[], Long>> expiriesOf(Keyspace.Key key, List<byte[]> fields) {
+        NavigableSet<byte[]> wanted = new TreeSet<>(Arrays::compareUnsigned);
+        wanted.addAll(fields);
+        Map<byte[], Long> found = new TreeMap<>(Arrays::compareUnsigned);
+        return key.table()
+                .scan(key.hashKey(), EXPIRIES.from(wanted.first(), true).to(wanted.last(), true))
+                .forEachAsync(row -> {
+                    if (row.sortKey().length > 0 && wanted.contains(row.sortKey())) {
+                        found.put(row.sortKey(), row.expiryUnixSeconds());
+                    }
+                })
+                .thenApply(count -> found);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.sluice.redis.command;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.client.SluiceClient;
+import dev.sluice.client.Table;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.admin.AppStatus;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Maps Redis keys to apps and hash keys. Each thread has its own instance. */
+public final class Keyspace {
+    private static final int CACHED_APPS_MAX = 1024;
+    private static final int APP_NAME_BYTES_MAX = 255;
+
+    private final SluiceClient client;
+    private final String onlyApp;
+    private final int hedgeDelayMs;
+    private final Map<String, Table> tables = new LinkedHashMap<>(16, 0.75f, true);
+    private byte[] lastName = {};
+    private @Nullable Table lastTable;
+
+    /**
+     * @param onlyApp the app of all keys; empty if each key starts with its app
+     * @param hedgeDelayMs 0 for no hedged reads
+     */
+    public Keyspace(SluiceClient client, String onlyApp, int hedgeDelayMs) {
+        this.client = client;
+        this.onlyApp = onlyApp;
+        this.hedgeDelayMs = hedgeDelayMs;
+    }
+
+    /** The rows that a Redis key names. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Key(Table table, byte[] hashKey) {}
+
+    Key resolve(byte[] key) {
+        if (!onlyApp.isEmpty()) {
+            return new Key(table(onlyApp), key);
+        }
+        int colon = indexOfColon(key);
+        Table table = lastTable;
+        if (table == null || colon < 0 || !Arrays.equals(key, 0, colon, lastName, 0, lastName.length)) {
+            table = table(appOf(key));
+            lastTable = table;
+            lastName = Arrays.copyOf(key, colon);
+        }
+        return new Key(table, Arrays.copyOfRange(key, colon + 1, key.length));
+    }
+
+    private static String appOf(byte[] key) {
+        int colon = indexOfColon(key);
+        if (colon > 0 && colon <= APP_NAME_BYTES_MAX) {
+            String name = new String(key, 0, colon, UTF_8);
+            byte[] encoded = name.getBytes(UTF_8);
+            if (Arrays.equals(encoded, 0, encoded.length, key, 0, colon)) {
+                return name;
+            }
+        }
+        throw new CommandException("ERR the key '" + Arguments.printed(key)
+                + "' names no app: expected APP:HASH_KEY, or a gateway that was started with --app");
+    }
+
+    private static int indexOfColon(byte[] key) {
+        for (int i = 0; i < key.length; i++) {
+            if (key[i] == ':') {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** Returns the Redis key of a hash key. */
+    byte[] keyOf(String app, byte[] hashKey) {
+        if (!onlyApp.isEmpty()) {
+            return hashKey;
+        }
+        byte[] prefix = (app + ":").getBytes(UTF_8);
+        byte[] key = Arrays.copyOf(prefix, prefix.length + hashKey.length);
+        System.arraycopy(hashKey, 0, key, prefix.length, hashKey.length);
+        return key;
+    }
+
+    /** Returns the app that has all keys with this prefix, or empty if they may be in several apps. */
+    Optional<String> appWith(byte[] prefix) {
+        if (!onlyApp.isEmpty()) {
+            return Optional.of(onlyApp);
+        }
+        return indexOfColon(prefix) < 0 ? Optional.empty() : Optional.of(appOf(prefix));
+    }
+
+    /** Returns the apps that keys with this prefix can name. */
+    CompletableFuture<NavigableSet<String>> listApps(byte[] prefix) {
+        String start = new String(prefix, ISO_8859_1);
+        return client.adminAsync()
+                .listApps(AppStatus.AS_AVAILABLE)
+                .thenApply(apps -> apps.stream()
+                        .map(AppInfo::getAppName)
+                        .filter(name ->
+                                !name.contains(":") && new String(name.getBytes(UTF_8), ISO_8859_1).startsWith(start))
+                        .collect(Collectors.toCollection(TreeSet::new)));
+    }
+
+    /** Synchronized, because a scan continues on the client's threads. */
+    synchronized Table table(String app) {
+        Table table = tables.get(app);
+        if (table == null) {
+            if (tables.size() == CACHED_APPS_MAX) {
+                String eldest = tables.keySet().iterator().next();
+                tables.remove(eldest);
+                client.forgetTable(eldest);
+            }
+            table = hedgeDelayMs == 0 ? client.table(app) : client.table(app).withHedgedReads(hedgeDelayMs);
+            tables.put(app, table);
+        }
+        return table;
+    }
+}

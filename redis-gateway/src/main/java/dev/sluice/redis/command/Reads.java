@@ -1,0 +1,24 @@
+package dev.sluice.redis.command;
+
+import dev.sluice.client.Entity;
+import dev.sluice.client.EntityQuery;
+import dev.sluice.client.Table;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/** Collects the reads of commands. The results are available when the replies are written. */
+public interface Reads {
+    /** Adds a query to the batch read of its table. */
+    Supplier<Entity> entity(Table table, EntityQuery query);
+
+    /**
+     * Adds a read that cannot be part of a batch read.
+     *
+     * @param bytes tells the memory that a result occupies
+     */
+    <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes);
+
+    /** Plans a step. The returned reply is an error if the step is invalid or one of its reads fails. */
+    Reply plan(Step step);
+}

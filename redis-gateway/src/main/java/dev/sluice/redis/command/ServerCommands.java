@@ -1,0 +1,113 @@
+package dev.sluice.redis.command;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.redis.resp.ReplyWriter;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The commands about the server, with as much content as clients need when they connect. */
+final class ServerCommands {
+    /** The version of Redis that has all served commands. Clients choose features by it. */
+    static final String REDIS_VERSION = "7.4.0";
+
+    private static final List<String> INFO_SECTIONS = List.of(
+            "# Server\r\nredis_version:" + REDIS_VERSION + "\r\nserver_name:sluice\r\nredis_mode:standalone\r\n",
+            "# Persistence\r\nloading:0\r\n",
+            "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n",
+            "# Cluster\r\ncluster_enabled:0\r\n");
+
+    private static final Set<String> ALL_SECTIONS = Set.of("all", "default", "everything");
+    private static final Map<String, String> SETTINGS =
+            new TreeMap<>(Map.of("appendonly", "no", "databases", "1", "save", ""));
+
+    private ServerCommands() {}
+
+    static Step ping(Arguments args) {
+        if (args.size() > 2) {
+            throw CommandException.arity("ping");
+        }
+        return args.size() == 1 ? reads -> out -> out.status("PONG") : reads -> out -> out.bulk(args.get(1));
+    }
+
+    static Step select(Arguments args) {
+        return args.integer(1) == 0 ? Session.OK : Step.failing("ERR DB index is out of range");
+    }
+
+    static Step info(Arguments args) {
+        Set<String> wanted =
+                IntStream.range(1, args.size()).mapToObj(args::keyword).collect(Collectors.toSet());
+        boolean wantsAll = wanted.isEmpty() || !Collections.disjoint(wanted, ALL_SECTIONS);
+        String text = INFO_SECTIONS.stream()
+                .filter(section -> wantsAll
+                        || wanted.contains(
+                                section.substring(2, section.indexOf('\r')).toLowerCase(Locale.ROOT)))
+                .collect(Collectors.joining("\r\n"));
+        return reads -> out -> out.verbatim(text);
+    }
+
+    static Step config(Arguments args) {
+        List<String> names = SETTINGS.keySet().stream()
+                .filter(name -> IntStream.range(2, args.size())
+                        .anyMatch(at -> new Glob(args.keyword(at).getBytes(ISO_8859_1)).matches(name.getBytes(UTF_8))))
+                .toList();
+        return reads -> out -> {
+            out.map(names.size());
+            for (String name : names) {
+                out.bulk(name);
+                out.bulk(SETTINGS.getOrDefault(name, ""));
+            }
+        };
+    }
+
+    static Step command(Arguments args, Map<String, Commands.Command> commands) {
+        Reply reply = switch (args.size() == 1 ? "info" : args.keyword(1)) {
+            case "count" -> out -> out.integer(commands.size());
+            case "docs" -> out -> out.map(0);
+            case "list" ->
+                out -> {
+                    out.array(commands.size());
+                    commands.keySet().forEach(out::bulk);
+                };
+            default ->
+                out -> {
+                    List<String> names = args.size() <= 2
+                            ? List.copyOf(commands.keySet())
+                            : IntStream.range(2, args.size())
+                                    .mapToObj(args::keyword)
+                                    .toList();
+                    out.array(names.size());
+                    names.forEach(name -> describe(commands.get(name), out));
+                };
+        };
+        return reads -> reply;
+    }
+
+    private static void describe(Commands.@Nullable Command command, ReplyWriter out) {
+        if (command == null) {
+            out.nil();
+            return;
+        }
+        int firstKey = command.lastKey() == 0 ? 0 : 1;
+        out.array(10);
+        out.bulk(command.name());
+        out.integer(command.arity());
+        out.set(1);
+        out.status(command.kind() == Commands.Kind.READ ? "readonly" : "fast");
+        out.integer(firstKey);
+        out.integer(command.lastKey());
+        out.integer(firstKey);
+        // ACL categories, tips, key specifications and subcommands.
+        for (int i = 0; i < 4; i++) {
+            out.set(0);
+        }
+    }
+}
