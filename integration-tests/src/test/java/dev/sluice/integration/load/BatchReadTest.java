@@ -31,11 +31,11 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -57,6 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares batch reads from an in-process cluster with a map. Some tests hide get_entities on some servers, as if they were older. */
 @Tag("long")
+@SuppressWarnings("NullAway") // the cluster starts before the first instance is created
 final class BatchReadTest {
     private static final int PARTITIONS = 4;
     private static final AtomicInteger APPS = new AtomicInteger();
@@ -71,7 +72,7 @@ final class BatchReadTest {
     private final SluiceClient client =
             new SluiceClient(List.of(cluster.metaServer()), transport, ClientOptions.DEFAULTS.withTimeoutMs(30_000));
     private final Table table = client.table(app);
-    private final Map<String, SortedMap<String, String>> model = new HashMap<>();
+    private final Map<String, NavigableMap<String, String>> model = new HashMap<>();
 
     @BeforeAll
     static void startCluster() throws IOException {
@@ -182,6 +183,36 @@ final class BatchReadTest {
         assertThatThrownBy(() -> read(table.withTimeoutMs(300), queries))
                 .isInstanceOf(ClientException.class)
                 .hasMessageContaining("batch read of");
+    }
+
+    @Test
+    void secondariesAnswerAHedgedCallForASilentPrimary() {
+        cluster.create(app, 8);
+        List<EntityQuery> queries = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            put("" + i, List.of("f"), "v" + i);
+            queries.add(EntityQuery.all(bytes("" + i)));
+        }
+        transport.silent.add(cluster.servers().get(0));
+
+        // Secondaries apply the last write a moment after their primary.
+        Awaitility.await()
+                .untilAsserted(() ->
+                        assertThat(read(table.withHedgedReads(5), queries)).isEqualTo(expected(queries)));
+    }
+
+    @Test
+    void aSingleRowIsReadWithoutASnapshot() {
+        cluster.create(app, 2);
+        put("small", List.of("f"), "v");
+        put("large", List.of("f"), "v".repeat(20_000));
+        await(table.put(bytes("brief"), bytes("f"), bytes("x"), 1));
+        Awaitility.await().until(() -> !await(table.exists(bytes("brief"), bytes("f"))));
+
+        for (String hashKey : List.of("small", "large", "brief", "none")) {
+            List<EntityQuery> queries = List.of(named(hashKey, List.of("f")));
+            assertThat(read(table, queries)).isEqualTo(expected(queries));
+        }
     }
 
     @Test
@@ -316,14 +347,14 @@ final class BatchReadTest {
                 bytes(hashKey), sortKeys.stream().map(BatchReadTest::bytes).toList());
     }
 
-    private SortedMap<String, String> rowsOf(String hashKey) {
+    private NavigableMap<String, String> rowsOf(String hashKey) {
         return model.computeIfAbsent(hashKey, key -> new TreeMap<>());
     }
 
     private List<List<String>> expected(List<EntityQuery> queries) {
         return queries.stream()
                 .map(query -> {
-                    SortedMap<String, String> rows = rowsOf(text(query.hashKey()));
+                    NavigableMap<String, String> rows = rowsOf(text(query.hashKey()));
                     return (query.sortKeys().isEmpty()
                                     ? rows.keySet().stream()
                                     : query.sortKeys().stream().map(BatchReadTest::text))
@@ -359,6 +390,7 @@ final class BatchReadTest {
         private final RpcIo io = RpcIo.start("batch-test-io", 1);
         private final RpcClient rpc = new NettyRpcClient(io, null, RpcLimits.DEFAULT, null);
         private final Set<HostPort> old = ConcurrentHashMap.newKeySet();
+        private final Set<HostPort> silent = ConcurrentHashMap.newKeySet();
         private final Queue<HostPort> asked = new ConcurrentLinkedQueue<>();
 
         @Override
@@ -366,6 +398,9 @@ final class BatchReadTest {
                 HostPort target, Rpc<Q, R> code, RequestHeader header, Q request) {
             if (code.equals(DataRpcs.GET_ENTITIES)) {
                 asked.add(target);
+                if (silent.contains(target)) {
+                    return new CompletableFuture<>();
+                }
                 if (old.contains(target)) {
                     return CompletableFuture.failedFuture(
                             new RpcException(ErrorCode.ERR_HANDLER_NOT_FOUND, "an old server"));

@@ -89,9 +89,8 @@ final class RocksSnapshot implements EngineSnapshot {
                         .db()
                         .multiGetAsList(options, Collections.nCopies(some.size(), family.handle()), some);
                 for (int i = 0; i < some.size(); i++) {
-                    // The Java binding returns null for a missing row, but also for a corrupt block, an I/O error and a
-                    // key
-                    // beyond the size limit. Only a single lookup tells them apart.
+                    // The Java binding returns null for a missing row, but also for a corrupt block, an I/O error
+                    // and a key beyond the size limit. Only a single lookup tells them apart.
                     byte[] value = found.get(i);
                     values.accept(
                             value == null

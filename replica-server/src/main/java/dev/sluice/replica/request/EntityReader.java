@@ -5,6 +5,7 @@ import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EngineSnapshot.RangeCursor;
+import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.EntityGroup;
 import dev.sluice.wire.data.EntityPart;
@@ -50,6 +51,27 @@ final class EntityReader implements AutoCloseable {
         this.headerBytes = live.values().format().headerBytes();
         this.deadline = deadline;
         this.out = new PackedEntries.Writer(memory::reserveRow);
+    }
+
+    /** True if the part names a single row. Such a part needs no snapshot, and is cheaper to read than to hand to the pool. */
+    static boolean isOneRow(EntityPart part) {
+        return part.getGroupsSize() == 1
+                && part.getGroups().get(0).getHashKeysSize() == 1
+                && part.getGroups().get(0).getSortKeysSize() == 1;
+    }
+
+    /** Reads a part that satisfies {@link #isOneRow}. Returns null if it needs the disk. */
+    static @Nullable List<Blob> readFromMemory(
+            ReadableRows rows, EntityPart part, LiveRows live, ReplyMemoryReserver memory) {
+        EntityGroup group = part.getGroups().get(0);
+        byte[] stored = rows.getFromMemory(StoredKey.of(
+                group.getHashKeys().get(0).bytes(), group.getSortKeys().get(0).bytes()));
+        if (stored == ReadableRows.NOT_IN_MEMORY) {
+            return null;
+        }
+        PackedEntries.Writer out = new PackedEntries.Writer(memory::reserveRow);
+        addValue(out, live, stored, stored == null ? 0 : stored.length);
+        return out.finish();
     }
 
     /** Returns the chunks of the result. Throws {@link IllegalArgumentException} if the part is malformed. */
@@ -119,7 +141,7 @@ final class EntityReader implements AutoCloseable {
             }
             if (order == 0) {
                 ByteBuffer value = rows.value();
-                addValue(value.array(), value.limit());
+                addValue(out, live, value.array(), value.limit());
                 done++;
             } else if (++skipped > SKIPS_PER_SORT_KEY * sortKeys.size()) {
                 break;
@@ -140,18 +162,18 @@ final class EntityReader implements AutoCloseable {
 
     private void flushLookups() {
         if (!pending.isEmpty()) {
-            snapshot.getAll(pending, stored -> addValue(stored, stored == null ? 0 : stored.length));
+            snapshot.getAll(pending, stored -> addValue(out, live, stored, stored == null ? 0 : stored.length));
             pending.clear();
             pendingBytes = 0;
         }
     }
 
-    private void addValue(byte @Nullable [] stored, int length) {
+    private static void addValue(PackedEntries.Writer out, LiveRows live, byte @Nullable [] stored, int length) {
         byte[] value = live.of(stored);
         if (value == null) {
             out.addAbsent();
         } else {
-            out.add(value, headerBytes, length);
+            out.add(value, live.values().format().headerBytes(), length);
         }
     }
 

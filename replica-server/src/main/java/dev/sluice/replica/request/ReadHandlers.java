@@ -51,6 +51,10 @@ import org.slf4j.LoggerFactory;
 /** Handles get, ttl, multi_get, batch_get, get_entities, sortkey_count and scans. */
 final class ReadHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(ReadHandlers.class);
+
+    /** The network thread leaves a batch read with more parts to the pool. */
+    private static final int PARTS_FROM_MEMORY_MAX = 16;
+
     private static final int ROWS_BETWEEN_DEADLINE_CHECKS = 256;
 
     private final RequestThrottler gates;
@@ -61,6 +65,8 @@ final class ReadHandlers {
     private final ReadLimits limits;
     private final Scans scans;
     private final LatencyMeter latency;
+    private final BatchParallelism parallelism =
+            new BatchParallelism(Runtime.getRuntime().availableProcessors());
     private final SlowQueries slowQueries = new SlowQueries();
 
     ReadHandlers(
@@ -121,6 +127,7 @@ final class ReadHandlers {
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
             boolean isForeground,
+            ReadSubmitter submitter,
             Replica replica,
             PartitionThrottles gate,
             Caller caller,
@@ -217,26 +224,31 @@ final class ReadHandlers {
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
             boolean isForeground) {
-        handlers.on(rpc, Access.CLIENTS, handler(kind, rpc, routing, reading, bytesOf, isForeground));
+        handlers.on(
+                rpc,
+                Access.CLIENTS,
+                handler(kind, rpc, routing, reading, bytesOf, isForeground, ReadSubmitter.AT_ONCE));
     }
 
     /** Each part is admitted, throttled, read and counted like a batch_get to its partition. */
     private void onEntities(RpcHandlers handlers) {
-        RpcHandlers.Handler<EntityPart, EntityPartResult> ofPart = handler(
-                RequestKind.BATCH_GET,
-                DataRpcs.GET_ENTITIES,
-                ReadRouting.ENTITIES,
-                this::entities,
-                result -> result.getChunks().stream()
-                        .mapToLong(chunk -> chunk.bytes().length)
-                        .sum(),
-                true);
         handlers.on(DataRpcs.GET_ENTITIES, Access.CLIENTS, (caller, header, request, responder) -> {
             List<EntityPart> parts = request.getParts();
             if (parts.isEmpty() || parts.size() > DataRpcs.ENTITY_PARTS_MAX) {
                 responder.fail(ErrorCode.ERR_INVALID_DATA);
                 return;
             }
+            RpcHandlers.Handler<EntityPart, EntityPartResult> ofPart = handler(
+                    RequestKind.BATCH_GET,
+                    DataRpcs.GET_ENTITIES,
+                    ReadRouting.ENTITIES,
+                    new EntityReading(parts.size() <= PARTS_FROM_MEMORY_MAX),
+                    ReadHandlers::bytesOf,
+                    true,
+                    parts.size() == 1
+                            ? ReadSubmitter.AT_ONCE
+                            : new ReadSubmitter.FewAtATime(
+                                    parallelism.partsAtOnce(TimeUnit.NANOSECONDS.toMillis(clock.nowNanos()))));
             EntityReply reply = new EntityReply(parts.size(), responder);
             for (int i = 0; i < parts.size(); i++) {
                 EntityPart part = parts.get(i);
@@ -255,7 +267,8 @@ final class ReadHandlers {
             ReadRouting<Q> routing,
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
-            boolean isForeground) {
+            boolean isForeground,
+            ReadSubmitter submitter) {
         return (caller, header, request, responder) -> {
             Replica replica = gates.find(header.gpid(), responder);
             if (replica == null) {
@@ -267,7 +280,18 @@ final class ReadHandlers {
             Admission.Verdict verdict = admission.ofRead(replica.view(), gate.rules(), header, isRouted);
             if (verdict == Admission.Verdict.SERVE) {
                 var read = new Read<>(
-                        kind, rpc, reading, bytesOf, isForeground, replica, gate, caller, header, request, responder);
+                        kind,
+                        rpc,
+                        reading,
+                        bytesOf,
+                        isForeground,
+                        submitter,
+                        replica,
+                        gate,
+                        caller,
+                        header,
+                        request,
+                        responder);
                 gates.applyVerdict(
                         replica,
                         gate.ofRead(header, clock.nowMs()),
@@ -283,17 +307,16 @@ final class ReadHandlers {
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
         // Measure from here, so that app throttling does not count as latency of the node.
         long beganNanos = clock.nowNanos();
+        if (read.isForeground() && read.submitter().equals(ReadSubmitter.AT_ONCE)) {
+            parallelism.onSingleRead(TimeUnit.NANOSECONDS.toMillis(beganNanos));
+        }
         if (!serves(read, read.replica().view())) {
             read.responder().fail(ErrorCode.ERR_INVALID_STATE);
         } else if (read.gate().readBytes().isLimited()
                 && read.gate().readBytes().isExhausted(clock.nowMs())) {
             read.responder().fail(ErrorCode.ERR_BUSY);
         } else if (!perform(read, beganNanos, true)) {
-            try {
-                reads.execute(() -> perform(read, beganNanos, false));
-            } catch (RejectedExecutionException e) {
-                read.responder().fail(ErrorCode.ERR_BUSY);
-            }
+            read.submitter().submit(reads, () -> perform(read, beganNanos, false), read.responder());
         }
     }
 
@@ -480,12 +503,30 @@ final class ReadHandlers {
                 .setServer(server);
     }
 
-    private EntityPartResult entities(
-            Replica replica, ReadableRows rows, AppRules rules, EntityPart part, ReplyMemoryReserver memory) {
-        Deadline deadline = Deadline.after(limits.iterationMs(rules), clock);
-        try (EngineSnapshot snapshot = rows.snapshot();
-                EntityReader reader = new EntityReader(snapshot, live(replica, rules), deadline, memory)) {
-            return new EntityPartResult(Wire.error(ErrorCode.ERR_OK), reader.read(part));
+    private final class EntityReading implements Reading<EntityPart, EntityPartResult> {
+        private final boolean triesMemory;
+
+        EntityReading(boolean triesMemory) {
+            this.triesMemory = triesMemory;
+        }
+
+        @Override
+        public EntityPartResult read(
+                Replica replica, ReadableRows rows, AppRules rules, EntityPart part, ReplyMemoryReserver memory) {
+            Deadline deadline = Deadline.after(limits.iterationMs(rules), clock);
+            try (EngineSnapshot snapshot = rows.snapshot();
+                    EntityReader reader = new EntityReader(snapshot, live(replica, rules), deadline, memory)) {
+                return new EntityPartResult(Wire.error(ErrorCode.ERR_OK), reader.read(part));
+            }
+        }
+
+        @Override
+        public @Nullable EntityPartResult readFromMemory(
+                Replica replica, ReadableRows rows, AppRules rules, EntityPart part, ReplyMemoryReserver memory) {
+            List<Blob> chunks = triesMemory && EntityReader.isOneRow(part)
+                    ? EntityReader.readFromMemory(rows, part, live(replica, rules), memory)
+                    : null;
+            return chunks == null ? null : new EntityPartResult(Wire.error(ErrorCode.ERR_OK), chunks);
         }
     }
 
@@ -503,6 +544,14 @@ final class ReadHandlers {
 
     private ScanResponse withServerAddress(ScanResponse response) {
         return response.setServer(server);
+    }
+
+    private static long bytesOf(EntityPartResult result) {
+        long bytes = 0;
+        for (Blob chunk : result.getChunks()) {
+            bytes += chunk.bytes().length;
+        }
+        return bytes;
     }
 
     private static long bytesOf(List<KeyValue> rows) {
