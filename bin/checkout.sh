@@ -132,7 +132,7 @@ prepare_duckdb() {
   [ ! -x "$environment/bin/python" ] || export DUCKDB_PYTHON=$environment/bin/python
 }
 
-# `benchmark serving` compares with Valkey and Kvrocks, unless --stores excludes them.
+# `benchmark serving` and its test compare with Valkey and Kvrocks, unless --stores excludes them.
 prepare_peers() {
   local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/peers
   case "$1" in
@@ -142,7 +142,7 @@ prepare_peers() {
   if command -v valkey-server >/dev/null 2>&1 && command -v kvrocks >/dev/null 2>&1; then return 0; fi
   if [ ! -x "$environment/bin/kvrocks" ] && command -v micromamba >/dev/null 2>&1; then
     say "installing Valkey and Kvrocks in $environment"
-    micromamba create -q -y -p "$environment" -c conda-forge valkey-server kvrocks >&2 || rm -rf "$environment"
+    micromamba create -q -y -p "$environment" -c conda-forge valkey-server=9.1 kvrocks=2.14 >&2 || rm -rf "$environment"
   fi
   export PATH=$PATH:$environment/bin
 }

@@ -202,6 +202,7 @@ run_checked_tests() {
     prepare_machines
     prepare_browser
     prepare_clocks
+    prepare_peers ''
     prepare_compiler
     prepare_pyarrow
     prepare_promtool
