@@ -12,7 +12,10 @@ final class Entities {
     /** The prefix of keys in stores that have no apps, and the name of the app in Sluice. */
     static final String APP = "users";
 
-    private static final int KEY_DIGITS = 10;
+    /** As in the random keys of valkey-benchmark. */
+    private static final int KEY_DIGITS = 12;
+
+    private static final int FIELD_DIGITS = 10;
     private static final int VALUE_DIGITS = 100;
 
     private final int count;
@@ -62,22 +65,22 @@ final class Entities {
     /** Returns the entity's key after the given prefix. */
     static byte[] key(byte[] prefix, int entity) {
         byte[] key = Arrays.copyOf(prefix, prefix.length + KEY_DIGITS);
-        putDigits(key, prefix.length, entity);
+        putDigits(key, prefix.length, KEY_DIGITS, entity);
         return key;
     }
 
     byte[] value(int entity, int field) {
         byte[] value = new byte[VALUE_DIGITS / fields.size()];
         SplittableRandom random = new SplittableRandom((long) entity * fields.size() + field);
-        for (int at = 0; at < value.length; at += KEY_DIGITS) {
-            putDigits(value, at, random.nextLong() >>> 1);
+        for (int at = 0; at < value.length; at += FIELD_DIGITS) {
+            putDigits(value, at, FIELD_DIGITS, random.nextLong() >>> 1);
         }
         return value;
     }
 
-    private static void putDigits(byte[] target, int at, long number) {
+    private static void putDigits(byte[] target, int at, int digits, long number) {
         long rest = number;
-        for (int i = KEY_DIGITS - 1; i >= 0; i--) {
+        for (int i = digits - 1; i >= 0; i--) {
             target[at + i] = (byte) ('0' + rest % 10);
             rest /= 10;
         }

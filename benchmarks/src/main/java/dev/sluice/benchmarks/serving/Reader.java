@@ -18,7 +18,11 @@ final class Reader implements AutoCloseable {
     private final SplittableRandom random;
 
     Reader(Store store, Entities data, long seed) {
-        this.client = store.connect();
+        this(store.connect(), data, seed);
+    }
+
+    Reader(Store.Client client, Entities data, long seed) {
+        this.client = client;
         this.data = data;
         this.random = new SplittableRandom(seed);
     }

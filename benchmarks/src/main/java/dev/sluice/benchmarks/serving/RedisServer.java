@@ -58,7 +58,7 @@ abstract class RedisServer implements Store {
                     throw new IOException(command.get(0) + " did not start: " + Files.readString(log));
                 }
                 stop.sleep(POLL_MS);
-                answers = answers();
+                answers = answers(port);
             }
         } finally {
             if (!answers) {
@@ -109,7 +109,7 @@ abstract class RedisServer implements Store {
         }
     }
 
-    private boolean answers() {
+    static boolean answers(int port) {
         try (Jedis jedis = RedisClient.connect(port)) {
             return jedis.ping().equals("PONG");
         } catch (JedisConnectionException e) {

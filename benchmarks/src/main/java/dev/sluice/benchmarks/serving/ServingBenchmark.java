@@ -1,5 +1,6 @@
 package dev.sluice.benchmarks.serving;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Spec;
             "",
             "Loads the same entities into each store, first with one value each and then with ten fields. One client then reads"
                     + " 1, 100 and 1,000 random entities per call: with all data cached, beside another client's batches, and with a cache"
-                    + " of a tenth of the data. The peers' programs must be on PATH; bin/sluice installs them with micromamba if they are not.",
+                    + " of a tenth of the data. The Redis gateway is compared with Kvrocks. The peers' programs must be on PATH; bin/sluice installs them with micromamba if they are not.",
             "",
             "The exit code is 1 if a value is wrong."
         },
@@ -98,6 +99,8 @@ public final class ServingBenchmark implements Callable<Integer> {
                     new ServingRun(data, seconds, stop, spec.commandLine().getErr())) {
                 new ServingReport(data, run.run(subjects.stream().distinct().toList(), stores))
                         .print(spec.commandLine().getOut());
+                run.gatewayTargets()
+                        .forEach(target -> Output.line(spec.commandLine().getOut(), "%s", target));
             }
             new LocalFileSystem().deleteTree(stores);
         }

@@ -1,6 +1,7 @@
 package dev.sluice.benchmarks.serving;
 
 import dev.sluice.benchmarks.measure.Output;
+import dev.sluice.benchmarks.measure.Target;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
@@ -36,6 +37,8 @@ final class ServingRun implements AutoCloseable {
     private final Map<Subject, Store> stores = new LinkedHashMap<>();
     private final Map<Subject, Figures> figures = new LinkedHashMap<>();
 
+    private List<Target> gatewayTargets = List.of();
+
     /** Each measurement and each client gets new keys, which are the same for all stores. */
     private long seed;
 
@@ -70,6 +73,12 @@ final class ServingRun implements AutoCloseable {
         measure(subjects, Scenario.ONE, turnNanos / 4);
         measure(subjects, Scenario.ALONE, turnNanos / 3);
         measure(subjects, Scenario.BESIDE_BATCHES, turnNanos / 3);
+        if (stores.get(Subject.SLUICE) instanceof SluiceStore sluice
+                && stores.get(Subject.KVROCKS) instanceof KvrocksStore kvrocks) {
+            Output.line(progress, "%s: reading through the Redis gateway", data.layout());
+            gatewayTargets =
+                    new GatewayComparison(data, TURNS * turnNanos / 1e9, stop, sluice.startGateway(), kvrocks).run();
+        }
         List<Subject> withCache = new ArrayList<>();
         for (Subject subject : subjects) {
             if (storeOf(subject).resizeCache(smallCacheMebibytes(data))) {
@@ -79,6 +88,11 @@ final class ServingRun implements AutoCloseable {
         }
         measure(withCache, Scenario.SMALL_CACHE, turnNanos);
         return figures;
+    }
+
+    /** The results of the Redis gateway; empty unless both Sluice and Kvrocks were measured. */
+    List<Target> gatewayTargets() {
+        return gatewayTargets;
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.sluice.client.EntityQuery;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.dist.Sluice;
+import dev.sluice.dist.onebox.FreePorts;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
@@ -80,6 +81,20 @@ final class SluiceStore implements Store {
                 .seconds();
         Files.delete(input);
         return seconds;
+    }
+
+    /** Starts a Redis gateway, which runs until this store is closed. Returns its port once it answers. */
+    int startGateway() throws IOException, StoppedException {
+        int port = FreePorts.find(1).get(0).port();
+        servers.startRedisGateway(port);
+        for (long waitedMs = 0; !RedisServer.answers(port); waitedMs += RedisServer.POLL_MS) {
+            servers.requireAllRunning();
+            if (waitedMs > TIMEOUT_MS) {
+                throw new IOException("the Redis gateway did not start within " + TIMEOUT_MS + " ms");
+            }
+            stop.sleep(RedisServer.POLL_MS);
+        }
+        return port;
     }
 
     @Override

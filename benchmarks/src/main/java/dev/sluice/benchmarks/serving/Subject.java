@@ -14,7 +14,7 @@ import java.util.Optional;
 enum Subject {
     SLUICE("Sluice"),
     VALKEY("Valkey", "valkey-server", "valkey-cli"),
-    KVROCKS("Kvrocks", "kvrocks", "valkey-cli");
+    KVROCKS("Kvrocks", "kvrocks", "valkey-cli", "valkey-benchmark");
 
     private final String title;
 

@@ -28,6 +28,7 @@ final class ServingBenchmarkTest {
             Map<Subject, Figures> figures = run.run(subjects, directory);
             new ServingReport(data, figures).print(new PrintWriter(text));
             assertThat(figures.values()).hasSameSizeAs(subjects).allMatch(found -> found.storedBytes() > 0);
+            assertThat(run.gatewayTargets()).hasSize(subjects.contains(Subject.KVROCKS) ? 1 : 0);
         }
 
         assertThat(Scenario.values())

@@ -100,11 +100,16 @@ public record OneboxLayout(
 
     /** Returns the configuration of a Redis gateway for this cluster. It has no HTTP port, unless an override sets one. */
     public Config gatewayConfig() {
+        return Config.of(
+                GatewayOptions.schema(), OneboxOptions.known(GatewayOptions.schema(), gatewayOptions(), overrides));
+    }
+
+    Map<String, String> gatewayOptions() {
         Map<String, String> options = new LinkedHashMap<>();
         options.put("meta_server.server_list", list(metaServers));
         options.put("redis_gateway.http_port", "0");
         options.putAll(overrides);
-        return Config.of(GatewayOptions.schema(), OneboxOptions.known(GatewayOptions.schema(), options, overrides));
+        return options;
     }
 
     /** Throws if any server's address is already in use. */

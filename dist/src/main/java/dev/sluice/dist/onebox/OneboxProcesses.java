@@ -4,6 +4,7 @@ import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.FatalErrors;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import java.io.File;
 import java.io.IOException;
@@ -127,6 +128,13 @@ public final class OneboxProcesses implements AutoCloseable {
     /** Starts the replica server with the given zero-based index. */
     public void startReplicaServer(int index) throws IOException {
         start(index, "replica-" + (index + 1), "replica-server", ReplicaOptions.schema(), layout.replicaOptions(index));
+    }
+
+    /** Starts a Redis gateway on the machine of the first server. */
+    public void startRedisGateway(int port) throws IOException {
+        Map<String, String> options = layout.gatewayOptions();
+        options.put(OneboxLayout.REDIS_PORT_OPTION, Integer.toString(port));
+        start(0, "redis-gateway", "redis-gateway", GatewayOptions.schema(), options);
     }
 
     /** Sends SIGTERM to the meta server and waits for it to exit. */
