@@ -128,13 +128,19 @@ public final class BuildArguments {
     }
 
     /** Prints the preview and returns the exit code. */
-    public int preview(InputOptions input) {
+    public int preview(InputOptions input, List<String> storeArgs) {
         PrintWriter err = spec.commandLine().getErr();
         return InterruptibleCommand.run(err, "stopped", (stop, line) -> {
-            try (RowSource rows = open(input)) {
+            try (RemoteInputs remote = new RemoteInputs(storeArgs, stop);
+                    RowSource rows = open(input, remote)) {
                 return BuildPreview.print(rows, badRowsMax(), spec.commandLine().getOut(), err);
             }
         });
+    }
+
+    RowSource open(InputOptions input, RemoteInputs remote) throws IOException {
+        input.resolve(remote);
+        return open(input);
     }
 
     public RowSource open(InputOptions input) throws IOException {

@@ -71,7 +71,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (arguments.isPreview()) {
-            return arguments.preview(input);
+            return arguments.preview(input, place.storeArgs());
         }
         partitions();
         try (OpenFileSet set = open()) {
@@ -93,7 +93,8 @@ final class FilesetBuildCommand implements Callable<Integer> {
         BuildOptions options = options();
         FileSetBuilder builder = builder(set, options);
         return InterruptibleCommand.run(err, STOPPED_MESSAGE, (stop, line) -> {
-            try (RowSource rows = arguments.open(input)) {
+            try (RemoteInputs remote = new RemoteInputs(place.storeArgs(), stop);
+                    RowSource rows = arguments.open(input, remote)) {
                 BuildResult result = arguments.build(builder, rows, stop, line);
                 long elapsedMs = Math.max(1, new SystemClock().nowMs() - startMs);
                 report(spec.commandLine().getOut(), set, result, elapsedMs);
@@ -133,7 +134,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
 
     private OpenFileSet open() {
         try {
-            return place.open();
+            return place.open(input.names().stream().anyMatch(ClusterPaths::isUri));
         } catch (SourceException | IllegalArgumentException e) {
             throw usageError(e.getMessage());
         }

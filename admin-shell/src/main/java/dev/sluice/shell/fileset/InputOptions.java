@@ -5,6 +5,7 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ public final class InputOptions {
             arity = "1..*",
             paramLabel = "<file>",
             description =
-                    "Input files or directories, optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
+                    "Input files or directories, local or s3://… or hdfs://…, optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
                             + " and requires --format.")
     private List<Path> inputs;
 
@@ -132,10 +133,9 @@ public final class InputOptions {
      */
     RowSource open(Optional<Path> badRows) throws IOException {
         for (Path input : inputs) {
-            // A Path has lost the double slash of a URI.
-            if (input.toString().matches("(?s)(s3|hdfs):/.*") && !Files.exists(input)) {
-                throw new IOException(input.toString().replaceFirst(":/(.*@)?", "://")
-                        + ": only 'sluice load' without --preview reads input from a store: copy it to this machine");
+            if (StoreFileSystem.isRemote(input)) {
+                // Later checks would take a denied or failed request for a missing file.
+                var unused = Files.size(input);
             }
         }
         Optional<RowFormat> known;
@@ -156,7 +156,25 @@ public final class InputOptions {
         return inputs;
     }
 
-    /** Replaces the named inputs, such as with their local copies. */
+    /** The inputs as they were typed. A {@link Path} loses the double slash of a URI. */
+    public List<String> names() {
+        return spec.positionalParameters().get(0).originalStringValues();
+    }
+
+    /** Resolves the inputs that are URIs, without a cluster. */
+    void resolve(RemoteInputs remote) throws IOException {
+        List<Path> paths = new ArrayList<>();
+        try {
+            for (String name : names()) {
+                paths.add(remote.pathOf(name, List.of()));
+            }
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
+        }
+        usePaths(paths);
+    }
+
+    /** Replaces the named inputs with their resolved paths. */
     public void usePaths(List<Path> paths) {
         inputs = List.copyOf(paths);
     }

@@ -57,12 +57,25 @@ final class OutputSetOptions {
 
     /** Opens the store. Throws {@link IllegalArgumentException} or {@link SourceException} if the location is invalid. */
     OpenFileSet open() throws SourceException {
-        return OpenFileSet.below(root(), cluster, app(), storeArgs == null ? List.of() : storeArgs);
+        return open(false);
+    }
+
+    /** @param hasRemoteInput true if the store arguments may be meant for the input alone */
+    OpenFileSet open(boolean hasRemoteInput) throws SourceException {
+        return OpenFileSet.below(root(), cluster, app(), hasRemoteInput ? storeArgsFor(root()) : storeArgs());
+    }
+
+    List<String> storeArgs() {
+        return storeArgs == null ? List.of() : storeArgs;
+    }
+
+    private List<String> storeArgsFor(String place) {
+        return place.contains("://") && !place.startsWith("file:") ? storeArgs() : List.of();
     }
 
     /** Returns the location of another set in the output's store. Throws {@link IllegalArgumentException} if it is in another store. */
     FileSetLocation locate(OpenFileSet output, String other) throws SourceException {
-        try (OpenFileSet opened = OpenFileSet.of(other, storeArgs == null ? List.of() : storeArgs)) {
+        try (OpenFileSet opened = OpenFileSet.of(other, storeArgsFor(other))) {
             if (!opened.text().equals(output.store().describe(opened.location().directory()))) {
                 throw new IllegalArgumentException(opened.text() + " is not in the same store as " + output.text());
             }

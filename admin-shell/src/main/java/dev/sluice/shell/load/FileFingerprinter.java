@@ -1,5 +1,6 @@
 package dev.sluice.shell.load;
 
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 
 /** Checksums the input files in the background, while the run contacts the cluster and builds its set. */
 final class FileFingerprinter implements AutoCloseable {
@@ -23,13 +23,14 @@ final class FileFingerprinter implements AutoCloseable {
     private final StopSignal closed = new StopSignal();
     private final AtomicLong bytes = new AtomicLong();
     private final List<Path> files;
-    private final Function<Path, String> names;
+    private final List<Path> inputs;
     private final List<Map<String, Object>> versions;
     private final FutureTask<Optional<InputIdentity>> first;
 
-    FileFingerprinter(List<Path> files, Function<Path, String> names) {
+    /** @param inputs what the user named: the files, or their directories */
+    FileFingerprinter(List<Path> files, List<Path> inputs) {
         this.files = List.copyOf(files);
-        this.names = names;
+        this.inputs = inputs;
         this.versions = readVersions();
         this.first = start(versions);
     }
@@ -62,8 +63,10 @@ final class FileFingerprinter implements AutoCloseable {
             Fingerprint fingerprint = new Fingerprint(List.of());
             Fingerprint content = new Fingerprint(List.of());
             for (Path file : files) {
-                fingerprint.addFile(names.apply(file), file, content, closed, bytes::addAndGet);
+                fingerprint.addFile(
+                        file.toAbsolutePath().normalize().toString(), file, content, closed, bytes::addAndGet);
             }
+            StoreFileSystem.requireUnchanged(inputs);
             return expected.equals(readVersions())
                     ? Optional.of(new InputIdentity(fingerprint.text(), content.text()))
                     : Optional.empty();

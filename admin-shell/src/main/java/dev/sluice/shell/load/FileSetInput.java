@@ -10,6 +10,7 @@ import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,14 +53,12 @@ final class FileSetInput implements LoadInput {
     }
 
     static boolean isSet(Path directory) {
-        return Files.exists(directory.resolve(FileSetLocation.INFO_NAME));
+        return Files.isDirectory(directory) && Files.exists(directory.resolve(FileSetLocation.INFO_NAME));
     }
 
-    /** Opens a place with the store arguments that the cluster suggests for it, if any. */
-    static StorePlace openPlace(String place, List<String> storeArgs, RetryingCluster cluster)
-            throws IOException, StoppedException {
-        return ClusterPaths.open(
-                place, find(place, cluster).map(StoreDirectory::getArgs).orElse(List.of()), storeArgs);
+    /** Returns the store arguments that the cluster suggests for a place, if any. */
+    static List<String> suggestedArgs(String place, RetryingCluster cluster) throws StoppedException {
+        return find(place, cluster).map(StoreDirectory::getArgs).orElse(List.of());
     }
 
     /** @param isRewritten true if an option asks for other files than the set has */

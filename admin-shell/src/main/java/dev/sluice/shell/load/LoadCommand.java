@@ -4,8 +4,8 @@ import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.load.LoadPlan;
-import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ClientOptions;
@@ -19,12 +19,15 @@ import dev.sluice.shell.cli.ClusterArguments;
 import dev.sluice.shell.cli.LoadConditionOptions;
 import dev.sluice.shell.cli.LoadPriorityOption;
 import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.shell.fileset.InputOptions;
 import dev.sluice.shell.fileset.OpenFileSet;
+import dev.sluice.shell.fileset.RemoteInputs;
 import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -189,7 +192,7 @@ public final class LoadCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (build.isPreview()) {
-            return build.preview(input);
+            return build.preview(input, storeArgs);
         }
         RunConsole terminal = new RunConsole(spec.commandLine().getErr());
         LoadReport report = new LoadReport(
@@ -250,15 +253,14 @@ public final class LoadCommand implements Callable<Integer> {
             throws BuildException, SourceException, IOException, StoppedException {
         try (SluiceClient client = connection.connect(ClientOptions.DEFAULTS)) {
             RetryingCluster cluster = new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop());
-            try (RemoteFiles remote = new RemoteFiles(
-                            build.temporaryDirectory().orElse(OpenFileSet.temporaryDirectory()), terminal);
+            try (RemoteInputs remote = new RemoteInputs(storeArgs, terminal.stop());
                     LoadInput opened = open(cluster, remote, terminal)) {
                 return job.run(cluster, opened);
             }
         }
     }
 
-    private LoadInput open(RetryingCluster cluster, RemoteFiles remote, RunConsole terminal)
+    private LoadInput open(RetryingCluster cluster, RemoteInputs remote, RunConsole terminal)
             throws SourceException, IOException, StoppedException {
         List<OptionSpec> given = spec.commandLine().getParseResult().matchedOptions();
         List<OptionSpec> forRows =
@@ -266,20 +268,21 @@ public final class LoadCommand implements Callable<Integer> {
         Fingerprint fingerprint =
                 fingerprintOf(given.stream().filter(option -> !INCIDENTAL.contains(option.longestName())));
         fingerprint.add(loadMode().getValue());
-        // A Path would lose the double slash of a URI.
-        List<String> names = spec.positionalParameters().get(0).originalStringValues();
+        List<String> names = input.names();
         Optional<List<Path>> files = findRowFiles(names, cluster, remote);
         if (files.isPresent()) {
             input.usePaths(files.get());
-            return new RowInput(
+            RowInput rows = new RowInput(
                     input,
-                    remote,
                     build,
                     isChangesOnly,
                     loadMode(),
                     fingerprint,
                     fingerprintOf(given.stream().filter(forRows::contains)),
                     terminal);
+            // Listing a store may take long.
+            cluster.restartTimeout();
+            return rows;
         }
         if (names.size() > 1) {
             throw new IllegalArgumentException("a finished file set must be the only input");
@@ -301,22 +304,16 @@ public final class LoadCommand implements Callable<Integer> {
                         .toList());
     }
 
-    /** Returns the local paths of the inputs, after downloading those in a store; empty if an input is a file set. */
-    private Optional<List<Path>> findRowFiles(List<String> names, RetryingCluster cluster, RemoteFiles remote)
+    /** Returns the paths of the inputs; empty if an input is a file set. */
+    private Optional<List<Path>> findRowFiles(List<String> names, RetryingCluster cluster, RemoteInputs remote)
             throws IOException, StoppedException {
         List<Path> files = new ArrayList<>();
         for (String name : names) {
-            String place = ClusterPaths.isUri(name) ? ClusterPaths.of(name) : name;
-            Path file;
-            if (ClusterPaths.isUri(place)) {
-                try (StorePlace opened = FileSetInput.openPlace(place, storeArgs, cluster)) {
-                    file = remote.fetch(place, opened);
-                }
-                cluster.restartTimeout();
-            } else {
-                file = Path.of(place);
-            }
-            if (file == null || FileSetInput.isSet(file)) {
+            boolean isRemote = ClusterPaths.isUri(name) && ClusterPaths.isUri(ClusterPaths.of(name));
+            Path file = remote.pathOf(
+                    name, isRemote ? FileSetInput.suggestedArgs(ClusterPaths.of(name), cluster) : List.of());
+            // A missing place without the extension of a format gets the message for a missing set.
+            if (FileSetInput.isSet(file) || (isRemote && Files.notExists(file) && !RowReaders.hasFormatInName(file))) {
                 return Optional.empty();
             }
             files.add(file);

@@ -14,6 +14,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
+import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;

@@ -39,7 +39,6 @@ final class RowInput implements LoadInput {
 
     RowInput(
             InputOptions input,
-            RemoteFiles remote,
             BuildArguments arguments,
             boolean isChangesOnly,
             LoadMode mode,
@@ -61,7 +60,7 @@ final class RowInput implements LoadInput {
                         .anyMatch(file -> !Files.isRegularFile(file)
                                 || file.startsWith("/dev/fd")
                                 || file.startsWith("/dev/stdin"));
-        this.fingerprinter = isStream ? null : new FileFingerprinter(files, remote::nameOf);
+        this.fingerprinter = isStream ? null : new FileFingerprinter(files, input.paths());
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.StorePlace;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.shell.fileset.OpenFileSet;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;

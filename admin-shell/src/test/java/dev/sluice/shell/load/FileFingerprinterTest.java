@@ -69,7 +69,7 @@ final class FileFingerprinterTest {
     void onlyAChangeOfContentDuringTheRunMatchesNoOtherRun() throws Exception {
         Path file = Files.writeString(directory.resolve("rows.tsv"), "old");
         InputIdentity before = fingerprint(List.of(file));
-        try (FileFingerprinter running = new FileFingerprinter(List.of(file), Path::toString)) {
+        try (FileFingerprinter running = new FileFingerprinter(List.of(file), List.of(file))) {
             assertThat(running.await(terminal)).isEqualTo(before);
 
             Files.setLastModifiedTime(file, FileTime.fromMillis(0));
@@ -84,7 +84,7 @@ final class FileFingerprinterTest {
     }
 
     private InputIdentity fingerprint(List<Path> files) throws Exception {
-        try (FileFingerprinter fingerprinter = new FileFingerprinter(files, Path::toString)) {
+        try (FileFingerprinter fingerprinter = new FileFingerprinter(files, files)) {
             return fingerprinter.await(terminal);
         }
     }

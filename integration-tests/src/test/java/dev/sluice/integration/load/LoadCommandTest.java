@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.client.ClientOptions;
+import dev.sluice.client.RowScan;
+import dev.sluice.client.ScanOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.Onebox;
@@ -18,9 +20,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -98,6 +104,86 @@ class LoadCommandTest extends LoadCommandFixture {
                 .hasSize(2);
         load(export("b", 20), "--mode=replace").exits(0);
         assertThat(files("bulk_load_info")).hasSize(1);
+    }
+
+    @Test
+    void aMergeOfFieldsRemovesNullsAndDeletedEntities() throws IOException {
+        loadTable("id,a,b,ttl\n1,old,old,\n2,2a,2b,\n3,3a,3b,9000\n4,4a,4b,\n1,1a,,\n")
+                .exits(0);
+        assertThat(storedFields())
+                .containsExactlyInAnyOrder("1.a=1a", "2.a=2a", "2.b=2b", "3.a=3a", "3.b=3b", "4.a=4a", "4.b=4b");
+        for (String field : List.of("a", "b")) {
+            assertThat(client.table(app)
+                            .ttl(utf8("3"), utf8(field))
+                            .join()
+                            .orElseThrow()
+                            .seconds())
+                    .isBetween(1, 9000);
+        }
+        client.table(app).put(utf8("4"), utf8("own"), utf8("x")).join();
+
+        loadTable("id,a,b,gone\n2,,\"\",\n4,,,true\n3,,,true\n3,new,,\n", "--delete=gone")
+                .exits(0);
+
+        assertThat(storedFields()).containsExactlyInAnyOrder("1.a=1a", "2.b=", "3.a=new", "4.own=x");
+    }
+
+    @Test
+    void aNightlyTableIsGuardedAndKeepsNewerFields() throws IOException {
+        String rows = "id,a,b\n"
+                + IntStream.range(0, 1000).mapToObj(id -> id + ",a,b\n").collect(Collectors.joining());
+        loadTable(rows, "--mode=replace", "--changes-only", asOf(2)).exits(0);
+        client.table(app).put(utf8("7"), utf8("a"), utf8("mine")).join();
+        client.table(app).remove(utf8("8"), utf8("b")).join();
+
+        assertThat(loadTable(rows.replace(",a,b\n", ",,\n").replace("id,,", "id,a,b") + "1,a,\n", "--mode=replace")
+                        .exits(3)
+                        .err())
+                .contains("1 row", "2000 rows");
+        assertThat(loadTable(rows + "7,x,y\n9,,z\n", "--mode=replace", "--changes-only", asOf(1))
+                        .exits(0)
+                        .err())
+                .contains("reused from the previous set");
+        assertThat(storedFields())
+                .hasSize(1998)
+                .contains("7.a=mine", "7.b=y", "8.a=a", "9.b=z")
+                .doesNotContain("8.b=b", "9.a=a");
+
+        loadTable("id,a,b\n7,,\n", asOf(1)).exits(0);
+        assertThat(storedFields()).hasSize(1997).contains("7.a=mine").doesNotContain("7.b=y");
+    }
+
+    @Test
+    void aPreviewShowsEachField() throws IOException {
+        Path file = Files.writeString(directory.resolve("table.csv"), "id,area,city,age\n1,e:u,Oslo,\n");
+        StringWriter out = new StringWriter();
+        assertThat(new CommandLine(new LoadCommand())
+                        .setOut(new PrintWriter(out))
+                        .execute(file.toString(), "--hash-key=id,area", "--fields=*", "--preview"))
+                .isZero();
+        assertThat(out.toString())
+                .containsPattern("1:e%3Au\\W+age\\W+null: no row")
+                .containsPattern("1:e%3Au\\W+city\\W+Oslo");
+    }
+
+    private Run loadTable(String text, String... options) throws IOException {
+        Path file = Files.writeString(directory.resolve("table.csv"), text);
+        return load(Stream.concat(
+                        Stream.of(file.toString(), "--hash-key=id", "--fields=*", "--partitions=2"), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    private List<String> storedFields() {
+        List<String> fields = new ArrayList<>();
+        try (RowScan scan = client.table(app).scan(ScanOptions.all())) {
+            scan.forEachRemaining(row -> fields.add(new String(row.hashKey(), UTF_8) + "."
+                    + new String(row.sortKey(), UTF_8) + "=" + new String(row.value(), UTF_8)));
+        }
+        return fields;
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(UTF_8);
     }
 
     @Test

@@ -24,10 +24,13 @@ import dev.sluice.client.Checkpoints;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,6 +126,58 @@ class RemoteStoreLoadTest {
         }
     }
 
+    /** Loads a directory as Spark writes it. A rerun attaches unless a part has changed. */
+    private void loadParts(LoadCluster cluster, BlockStore store, BlockService service, String root, String... options)
+            throws Exception {
+        Path local = directory.resolve("part");
+        store.take(Files.writeString(local, ""), "export/_SUCCESS");
+        store.take(Files.writeString(local, "crc"), "export/day=1/.part-0.csv.crc");
+        store.take(Files.writeString(local, "id,city\n1,Oslo\n"), "export/day=1/part-0.csv");
+        List<String> input =
+                List.of(store.describe("export") + "/", "--hash-key=id", "--fields=*", "--app=parts", "--partitions=1");
+        List<String> load = new ArrayList<>(input);
+        load.addAll(List.of(options));
+        load.add("--meta=" + cluster.client().admin().metaServers().get(0));
+        String runs = root + "/sluice-load/" + store.list(root + "/sluice-load").get(0) + "/parts";
+        List<Integer> loads = new ArrayList<>();
+        for (String city : List.of("Rome", "Rome", "Bern")) {
+            store.take(Files.writeString(local, "{\"id\":2,\"city\":\"" + city + "\"}\n"), "export/day=2/part-0.json");
+            assertThat(new CommandLine(new LoadCommand()).execute(load.toArray(String[]::new)))
+                    .isZero();
+            assertThat(cluster.client()
+                            .table("parts")
+                            .get("2".getBytes(StandardCharsets.UTF_8), "city".getBytes(StandardCharsets.UTF_8))
+                            .join()
+                            .orElseThrow())
+                    .asString()
+                    .isEqualTo(city);
+            loads.add(cluster.client().admin().loadHistory("parts").size());
+            // As if the run had been killed just before its exit.
+            for (String marker : store.list(runs)) {
+                if (marker.endsWith(".reported")) {
+                    store.delete(runs + "/" + marker);
+                }
+            }
+        }
+        assertThat(loads).containsExactly(1, 1, 2);
+        assertThat(cluster.rowsThatAllReplicasAgreeOn("parts", 1)).isEqualTo(4);
+
+        List<String> build = new ArrayList<>(List.of("build", "--root=" + directory.resolve("built")));
+        build.addAll(input);
+        service.args().stream()
+                .filter(arg -> arg.matches("(endpoint|credentials_file|region|path_style)=.*"))
+                .forEach(arg -> build.add("--store-args=" + arg));
+        for (String output : List.of("4 rows in 1 file", "Bern")) {
+            StringWriter out = new StringWriter();
+            assertThat(new CommandLine(new FilesetCommand())
+                            .setOut(new PrintWriter(out))
+                            .execute(build.toArray(String[]::new)))
+                    .isZero();
+            assertThat(out.toString()).contains(output);
+            build.add("--preview");
+        }
+    }
+
     private void loadNightly(BlockService service, String root, String... options) throws Exception {
         try (LoadCluster cluster = cluster(service);
                 BlockStores stores = new BlockStores(List.of(service))) {
@@ -171,6 +226,7 @@ class RemoteStoreLoadTest {
                     .as("Monday's rows, and Tuesday's change")
                     .hasSize(2);
 
+            loadParts(cluster, store, service, root, options);
             store.take(Files.writeString(directory.resolve("one.csv"), "hash_key,value\nk,v\n"), "exports/one.csv");
             Map.of("exports/one.csv", 1, runs + "/" + run + "/" + APP, 101).forEach((path, rows) -> {
                 String app = "rows" + rows;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.copy.FileSetCopier;
@@ -43,6 +44,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -53,7 +55,8 @@ import picocli.CommandLine;
 final class SequenceCluster implements AutoCloseable {
     static final int SERVERS = 4;
     static final int REPLICAS = 3;
-    static final byte[] SORT_KEY = new byte[0];
+    private static final String FIELD = "field";
+    static final byte[] SORT_KEY = FIELD.getBytes(UTF_8);
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -149,7 +152,7 @@ final class SequenceCluster implements AutoCloseable {
         return buildSet(app, partitions, mode, rows, Set.of(), false);
     }
 
-    /** A changes-only set replaces the app's previous one. */
+    /** A changes-only set replaces the app's previous one. About half of the sets are built from entities. */
     LoadSource buildSet(
             String app,
             int partitions,
@@ -170,10 +173,17 @@ final class SequenceCluster implements AutoCloseable {
                                         0)),
                         deletes.stream().map(key -> Row.deleting(key.getBytes(UTF_8), SORT_KEY)))
                 .iterator();
+        boolean hasEntities = rows.hashCode() % 2 == 0;
         RowSource source = new RowSource() {
             @Override
             public @Nullable Row next() {
-                return entries.hasNext() ? entries.next() : null;
+                Row row = entries.hasNext() ? entries.next() : null;
+                return row != null && hasEntities ? entityOf(row) : row;
+            }
+
+            @Override
+            public Optional<Set<String>> fieldNames() {
+                return hasEntities ? Optional.of(Set.of(FIELD)) : Optional.empty();
             }
 
             @Override
@@ -185,6 +195,15 @@ final class SequenceCluster implements AutoCloseable {
         FileSetBuilder builder = new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options);
         (isChangesOnly ? builder.changesOnly(location) : builder).build(source, new StopSignal(), progress -> {});
         return new LoadSource(app, "c", OneboxLayout.PROVIDER, root.toString(), mode);
+    }
+
+    private static Row entityOf(Row row) {
+        if (row.isDelete()) {
+            return Row.deleting(row.hashKey(), new byte[0]);
+        }
+        RecordEncoder entity = new RecordEncoder();
+        entity.addField(SORT_KEY, row.value());
+        return new Row(row.hashKey(), new byte[0], entity.toArray(), 0);
     }
 
     /** Copies a checkpoint to where a load of the app finds it. Its layers stay, unless it has to be resharded. */

@@ -67,7 +67,7 @@ final class InstalledPackage implements AutoCloseable {
                 .expectExit(0);
     }
 
-    Path temporaryDirectory() {
+    private Path temporaryDirectory() {
         return directory.resolve("tmp");
     }
 

@@ -100,9 +100,6 @@ class RackClusterTest {
         startLoad("replace").expectExit(0);
         assertLoadedRows(table);
         assertThat(table.get(key(ROWS), NO_SORT_KEY).join()).isEmpty();
-        try (var left = Files.list(cluster.sluice().temporaryDirectory())) {
-            assertThat(left).noneMatch(path -> path.getFileName().toString().startsWith("sluice-input-"));
-        }
 
         String rollback = "rollback_bulk_load -a " + APP + " --watch";
         assertThat(shell("eve", rollback, 1)).contains("ERR_ACL_DENY");

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /** An app and the plain map that it must equal. */
 final class ModeledApp {
-    private static final byte[] SORT_KEY = new byte[0];
+    /** The name of a column, so that {@link NightlyJob} can load the same rows as fields. */
+    private static final byte[] SORT_KEY = "value".getBytes(UTF_8);
 
     private final AgingCluster cluster;
     private final AppInfo info;

@@ -34,6 +34,8 @@ final class NightlyJob {
         MERGE,
         CHANGES_ONLY,
         DELETE,
+        /** Reads the export as a table. */
+        FIELDS,
         HOLD,
         /** The export precedes today's writes. */
         AS_OF,
@@ -48,8 +50,8 @@ final class NightlyJob {
 
     private static final List<Set<Trait>> NIGHTS = List.of(
             EnumSet.of(Trait.CHANGES_ONLY, Trait.AS_OF),
-            EnumSet.of(Trait.CHANGES_ONLY, Trait.AS_OF, Trait.HOLD, Trait.DELETE),
-            EnumSet.of(Trait.MERGE, Trait.DELETE, Trait.AS_OF),
+            EnumSet.of(Trait.CHANGES_ONLY, Trait.AS_OF, Trait.HOLD, Trait.DELETE, Trait.FIELDS),
+            EnumSet.of(Trait.MERGE, Trait.DELETE, Trait.AS_OF, Trait.FIELDS),
             EnumSet.of(Trait.CHANGES_ONLY, Trait.AS_OF, Trait.TRUNCATED),
             EnumSet.of(Trait.CHANGES_ONLY, Trait.HOLD),
             EnumSet.of(Trait.CHANGES_ONLY, Trait.AS_OF, Trait.LATE, Trait.DELETE, Trait.ROLLED_BACK),
@@ -266,9 +268,11 @@ final class NightlyJob {
 
         /** Writes the export, and returns the arguments that load it. */
         private List<String> arguments(Changes rows) throws IOException {
-            List<String> lines = new ArrayList<>(List.of("hash_key,value,sluice_expire_at,gone"));
-            rows.puts().forEach((key, value) -> lines.add(String.join(",", key, value.text(), expiry(value), "false")));
-            rows.deletes().forEach(key -> lines.add(key + ",,,true"));
+            List<String> lines = new ArrayList<>(List.of("hash_key,sort_key,value,sluice_expire_at,gone"));
+            rows.puts()
+                    .forEach((key, value) ->
+                            lines.add(String.join(",", key, "value", value.text(), expiry(value), "false")));
+            rows.deletes().forEach(key -> lines.add(key + ",value,,,true"));
             List<String> arguments = new ArrayList<>(List.of(
                     Files.write(directory.resolve("export.csv"), lines).toString(),
                     "--app=" + app.name(),
@@ -280,6 +284,9 @@ final class NightlyJob {
             }
             if (has(Trait.DELETE)) {
                 arguments.add("--delete=gone");
+            }
+            if (has(Trait.FIELDS)) {
+                arguments.add("--fields=value");
             }
             if (has(Trait.HOLD)) {
                 arguments.add("--hold");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,6 +180,25 @@ public abstract class BlockStoreContract {
         assertThat(store.list(path("app"))).containsExactly("0", "1", "info");
         assertThat(store.list(path("app/0"))).containsExactly("x");
         assertThat(store.list(path("nothing"))).isEmpty();
+    }
+
+    @Test
+    void entriesTellFilesFromDirectoriesAndChangeWithTheirFile() throws Exception {
+        BlockStore store = storeWith("app/0/x", "x");
+        write(store, "app/info", "old");
+        List<StoreEntry> entries = store.entries(path("app"));
+        StoreEntry file = store.fileEntry(path("app/info"));
+        assertThat(entries)
+                .map(entry -> entry.name() + " " + entry.isDirectory() + " " + entry.size())
+                .containsExactlyInAnyOrder("0 true 0", "info false 3");
+        assertThat(file).isEqualTo(StoreEntry.file("info", 3, file.version()));
+        assertThat(store.entries(path("app"))).isEqualTo(entries);
+        assertThat(store.entries(path("nothing"))).isEmpty();
+
+        write(store, "app/info", file.version().isEmpty() ? "longer" : "new");
+
+        assertThat(store.fileEntry(path("app/info"))).isNotEqualTo(file);
+        assertThat(store.entries(path("app"))).isNotEqualTo(entries);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.store;
 
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,6 +26,21 @@ public interface BlockStore extends AutoCloseable {
 
     /** Returns the sorted names, not paths, of a directory's files and subdirectories; empty if the directory does not exist. */
     List<String> list(String directory) throws BlockStoreException;
+
+    /** Returns the size and version of a file. Fails like {@link #size}. */
+    default StoreEntry fileEntry(String path) throws BlockStoreException {
+        return StoreEntry.file(path, size(path), "");
+    }
+
+    /** Returns what {@link #list} names, in any order, with sizes and versions. Compare a version only with another from this method. */
+    default List<StoreEntry> entries(String directory) throws BlockStoreException {
+        List<StoreEntry> entries = new ArrayList<>();
+        for (String name : list(directory)) {
+            String path = directory + (directory.endsWith("/") ? "" : "/") + name;
+            entries.add(list(path).isEmpty() ? fileEntry(path) : StoreEntry.directory(name));
+        }
+        return entries;
+    }
 
     /** Starts writing a file, which replaces any existing file. It is invisible until it is committed. */
     BlockWriter create(String path) throws BlockStoreException;

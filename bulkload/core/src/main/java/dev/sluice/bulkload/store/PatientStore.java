@@ -66,6 +66,16 @@ public record PatientStore(BlockStore store, long ms) implements BlockStore {
     }
 
     @Override
+    public StoreEntry fileEntry(String path) throws BlockStoreException {
+        return store.fileEntry(path);
+    }
+
+    @Override
+    public List<StoreEntry> entries(String directory) throws BlockStoreException {
+        return store.entries(directory);
+    }
+
+    @Override
     public BlockWriter create(String path) throws BlockStoreException {
         return store.create(path);
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.text.InputCompression;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,7 +72,8 @@ final class DynamoDbExports {
     /** Returns the strings of all fields with this name. */
     private static List<String> values(Path manifest, String field) throws IOException {
         List<String> values = new ArrayList<>();
-        try (JsonParser parser = new JsonFactory().createParser(manifest.toFile())) {
+        try (InputStream in = Files.newInputStream(manifest);
+                JsonParser parser = new JsonFactory().createParser(in)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.VALUE_STRING && field.equals(parser.currentName())) {
                     values.add(parser.getText());

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.input.column.DirectoryColumns;
 import dev.sluice.bulkload.input.column.ExpiryParser;
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.view.CountFormat;
@@ -53,6 +54,7 @@ final class InputFiles implements BlockSource {
         }
     }
 
+    private final List<Path> given;
     private final Optional<RowFormat> format;
     private final ReadOptions options;
     private final boolean mayBeEmpty;
@@ -95,6 +97,7 @@ final class InputFiles implements BlockSource {
             boolean mayBeEmpty,
             Optional<Path> output)
             throws IOException {
+        this.given = List.copyOf(files);
         this.format = format;
         this.options = options;
         this.mayBeEmpty = mayBeEmpty;
@@ -134,6 +137,7 @@ final class InputFiles implements BlockSource {
             RowSource source = current;
             if (source == null) {
                 if (next == inputs.size()) {
+                    StoreFileSystem.requireUnchanged(given);
                     findings.requireExpectedFields();
                     return null;
                 }
@@ -211,6 +215,7 @@ final class InputFiles implements BlockSource {
 
     @Override
     public void requireUndamaged() throws IOException {
+        StoreFileSystem.requireUnchanged(given);
         if (current != null) {
             current.requireUndamaged();
         }

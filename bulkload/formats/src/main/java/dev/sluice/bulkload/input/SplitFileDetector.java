@@ -10,7 +10,7 @@ import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -97,11 +97,9 @@ final class SplitFileDetector {
     }
 
     private boolean endsWithRow(Path file, FirstFileLayout first) throws IOException {
-        try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            byte[] end = new byte[(int) Math.min(EDGE_BYTES, in.length())];
-            in.seek(in.length() - end.length);
-            in.readFully(end);
-            String text = new String(end, UTF_8);
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(Math.max(0, Files.size(file) - EDGE_BYTES));
+            String text = new String(in.readNBytes(EDGE_BYTES), UTF_8);
             boolean hasLineEnd = text.endsWith("\n");
             String line = text.lines().reduce("", (earlier, later) -> later);
             // With a single column, a partial row looks like a complete row.

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.PartStream;
+import dev.sluice.bulkload.store.StoreEntry;
 import dev.sluice.bulkload.store.StorePath;
 import dev.sluice.bulkload.store.StreamCopy;
 import java.io.EOFException;
@@ -14,7 +15,6 @@ import java.io.InputStream;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -79,11 +79,23 @@ final class HdfsBlockStore implements BlockStore {
 
     @Override
     public long size(String path) throws BlockStoreException {
+        return fileEntry(path).size();
+    }
+
+    private static StoreEntry entryOf(FileStatus status) {
+        String name = status.getPath().getName();
+        return status.isDirectory()
+                ? StoreEntry.directory(name)
+                : StoreEntry.file(name, status.getLen(), Long.toString(status.getModificationTime()));
+    }
+
+    @Override
+    public StoreEntry fileEntry(String path) throws BlockStoreException {
         Path file = resolve(path);
         try {
             FileStatus status = client.call(files -> files.getFileStatus(file));
             requireFile(status, path);
-            return status.getLen();
+            return entryOf(status);
         } catch (IOException e) {
             throw failure(path, e);
         }
@@ -114,16 +126,22 @@ final class HdfsBlockStore implements BlockStore {
 
     @Override
     public List<String> list(String directory) throws BlockStoreException {
+        return entries(directory).stream().map(StoreEntry::name).sorted().toList();
+    }
+
+    @Override
+    public List<StoreEntry> entries(String directory) throws BlockStoreException {
         Path path = resolve(directory);
-        List<String> names = new ArrayList<>();
+        List<StoreEntry> entries = new ArrayList<>();
         try {
             client.run(files -> {
                 RemoteIterator<FileStatus> children = files.listStatusIterator(path);
                 while (children.hasNext()) {
-                    Path child = children.next().getPath();
+                    FileStatus status = children.next();
+                    Path child = status.getPath();
                     // Listing a file returns the file itself.
                     if (!child.getName().startsWith(TEMPORARY_PREFIX) && child.depth() > path.depth()) {
-                        names.add(child.getName());
+                        entries.add(entryOf(status));
                     }
                 }
             });
@@ -134,8 +152,7 @@ final class HdfsBlockStore implements BlockStore {
             }
             throw failure;
         }
-        Collections.sort(names);
-        return names;
+        return entries;
     }
 
     @Override

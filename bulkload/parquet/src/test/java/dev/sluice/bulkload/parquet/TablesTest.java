@@ -14,8 +14,12 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.LocalBlockStore;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.bulkload.write.testing.BuiltSets;
@@ -36,6 +40,7 @@ import java.util.Random;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,7 +147,11 @@ class TablesTest {
                 Optional.empty(),
                 false);
         BuildResult result = build(
-                RowReaders.openAll(List.of(input), Optional.of(format), reading, false),
+                RowReaders.openAll(
+                        List.of(random.nextBoolean() ? input : upload(input, random)),
+                        Optional.of(format),
+                        reading,
+                        false),
                 options,
                 builder -> deletesNulls ? builder : builder.withoutNullDeletes());
 
@@ -170,6 +179,22 @@ class TablesTest {
                         (long) good - lastRecords.size(),
                         (long) bad,
                         1L);
+    }
+
+    /** Returns a copy of the directory in a store whose first responses fail. */
+    private static Path upload(Path input, Random random) throws IOException {
+        InMemoryBlockStore store = new InMemoryBlockStore();
+        List<StoreFault> faults = List.of(StoreFault.RESET, StoreFault.SHORT_READ, StoreFault.THROTTLED);
+        try (Stream<Path> all = Files.walk(input)) {
+            for (Path file : all.filter(Files::isRegularFile).sorted().toList()) {
+                store.put(file.toString(), Files.readAllBytes(file));
+                store.failReads(
+                        file.toString(),
+                        random.ints(6, 0, faults.size()).mapToObj(faults::get).toArray(StoreFault[]::new));
+            }
+        }
+        return new StoreFileSystem("s3://bucket", store, new Patience(Patience.MS_DEFAULT, ms -> {}))
+                .getPath(input.toString());
     }
 
     @Test

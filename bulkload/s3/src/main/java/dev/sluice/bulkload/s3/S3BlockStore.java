@@ -4,6 +4,7 @@ import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import dev.sluice.bulkload.store.BlockWriter;
+import dev.sluice.bulkload.store.StoreEntry;
 import dev.sluice.bulkload.store.StorePath;
 import dev.sluice.bulkload.store.StreamCopy;
 import java.io.IOException;
@@ -12,9 +13,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,13 +60,18 @@ final class S3BlockStore implements BlockStore {
 
     @Override
     public long size(String path) throws BlockStoreException {
+        return fileEntry(path).size();
+    }
+
+    @Override
+    public StoreEntry fileEntry(String path) throws BlockStoreException {
         String key = keyToRead(path);
         return call(path, client -> {
             try {
                 HeadObjectResponse head =
                         client.headObject(request -> request.bucket(bucket()).key(key));
                 bucketSeen = true;
-                return lengthIn(head, path);
+                return StoreEntry.file(path, lengthIn(head, path), Objects.requireNonNullElse(head.eTag(), ""));
             } catch (S3Exception e) {
                 if (e.statusCode() == 404) {
                     requireBucket(path, client);
@@ -127,24 +134,38 @@ final class S3BlockStore implements BlockStore {
 
     @Override
     public List<String> list(String directory) throws BlockStoreException {
+        return entries(directory).stream()
+                .map(StoreEntry::name)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public List<StoreEntry> entries(String directory) throws BlockStoreException {
         String key = key(directory);
         String prefix = key.isEmpty() ? "" : key + "/";
         return call(directory, client -> {
-            TreeSet<String> names = new TreeSet<>();
+            List<StoreEntry> entries = new ArrayList<>();
             for (ListObjectsV2Response page : client.listObjectsV2Paginator(
                     request -> request.bucket(bucket()).prefix(prefix).delimiter("/"))) {
                 bucketSeen = true;
                 for (S3Object file : page.contents()) {
-                    names.add(file.key().substring(prefix.length()));
+                    // Some tools mark a directory with an empty object whose key is the prefix itself.
+                    if (!file.key().equals(prefix)) {
+                        entries.add(StoreEntry.file(
+                                file.key(),
+                                Objects.requireNonNullElse(file.size(), 0L),
+                                Objects.requireNonNullElse(file.eTag(), "")));
+                    }
                 }
                 for (CommonPrefix below : page.commonPrefixes()) {
-                    names.add(below.prefix()
-                            .substring(prefix.length(), below.prefix().length() - 1));
+                    entries.add(StoreEntry.directory(below.prefix()
+                            .substring(prefix.length(), below.prefix().length() - 1)));
                 }
             }
-            // Some tools mark a directory with an empty object whose key is the prefix itself.
-            names.remove("");
-            return List.copyOf(names);
+            return entries;
         });
     }
 

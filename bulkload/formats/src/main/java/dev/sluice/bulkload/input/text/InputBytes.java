@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.ValueFile;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.BlockStoreException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -80,6 +82,9 @@ public final class InputBytes implements AutoCloseable {
     }
 
     public static InputBytes open(Path file, Optional<Charset> encoding) throws IOException {
+        if (StoreFileSystem.isRemote(file)) {
+            return open(() -> Files.newInputStream(file), file.toString(), Files.size(file), encoding);
+        }
         // FileInputStream is guaranteed to skip without reading.
         Opener<InputStream> raw = () -> new FileInputStream(file.toFile());
         return open(raw, file, file.toString(), Files.size(file), encoding);
@@ -500,6 +505,9 @@ public final class InputBytes implements AutoCloseable {
     }
 
     private static IOException damaged(String name, IOException e) {
+        if (e instanceof BlockStoreException) {
+            return new IOException(name + ": cannot be read: " + e.getMessage(), e);
+        }
         return new IOException(
                 name + ": " + InputCompression.exceededLimit(e).orElse("is corrupt or truncated: " + e.getMessage()),
                 e);

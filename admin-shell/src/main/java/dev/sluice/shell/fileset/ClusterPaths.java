@@ -1,4 +1,4 @@
-package dev.sluice.shell.load;
+package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.StorePlace;
@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Objects;
 
 /** Converts between the user's directories and URIs, and the cluster's places: absolute paths, and URIs without percent-encoding. */
-final class ClusterPaths {
+public final class ClusterPaths {
     private ClusterPaths() {}
 
-    static boolean isUri(String text) {
+    public static boolean isUri(String text) {
         return text.contains("://") || text.startsWith("file:");
     }
 
     /** Throws {@link IllegalArgumentException} for an invalid URI. */
-    static String of(String given) {
+    public static String of(String given) {
         if (!isUri(given)) {
             return Path.of(given).toAbsolutePath().normalize().toString();
         }
@@ -34,7 +34,7 @@ final class ClusterPaths {
     }
 
     /** Opens a place. The user's store arguments override those that the cluster suggests. */
-    static StorePlace open(String place, List<String> suggested, List<String> given) throws BlockStoreException {
+    public static StorePlace open(String place, List<String> suggested, List<String> given) throws BlockStoreException {
         int scheme = place.indexOf("://");
         if (scheme < 0) {
             return StorePlace.open(place, List.of());
@@ -49,7 +49,7 @@ final class ClusterPaths {
         return StorePlace.open(place.substring(0, path) + encoded, args);
     }
 
-    static String below(String directory, String name) {
+    public static String below(String directory, String name) {
         return directory.isEmpty() || directory.endsWith("/") ? directory + name : directory + "/" + name;
     }
 }

@@ -1,0 +1,57 @@
+package dev.sluice.shell.fileset;
+
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.store.StorePath;
+import dev.sluice.bulkload.work.StopSignal;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Turns inputs that are named by a URI into paths, which can be read until this object is closed. */
+public final class RemoteInputs implements AutoCloseable {
+    private final List<String> storeArgs;
+    private final StopSignal stop;
+
+    /** Inputs in one store share its client. */
+    private final Map<Store, StoreFileSystem> open = new HashMap<>();
+
+    private record Store(String uri, List<String> suggestedArgs) {}
+
+    public RemoteInputs(List<String> storeArgs, StopSignal stop) {
+        this.storeArgs = storeArgs;
+        this.stop = stop;
+    }
+
+    /**
+     * Returns the path of a local or remote input.
+     *
+     * @param suggestedArgs the cluster's store arguments for it
+     */
+    public Path pathOf(String name, List<String> suggestedArgs) throws BlockStoreException {
+        String place = ClusterPaths.isUri(name) ? ClusterPaths.of(name) : name;
+        if (!ClusterPaths.isUri(place)) {
+            return Path.of(place);
+        }
+        int slash = (place + "/").indexOf('/', place.indexOf("://") + "://".length());
+        String path =
+                StorePath.parse(place.substring(slash).replaceFirst("/$", "")).text();
+        Store key = new Store(place.substring(0, slash), suggestedArgs);
+        StoreFileSystem files = open.get(key);
+        if (files == null) {
+            BlockStore store =
+                    ClusterPaths.open(key.uri + "/", suggestedArgs, storeArgs).store();
+            files = new StoreFileSystem(key.uri, store, new Patience(store, stop));
+            open.put(key, files);
+        }
+        return files.getPath("/" + path);
+    }
+
+    @Override
+    public void close() {
+        open.values().forEach(StoreFileSystem::close);
+    }
+}

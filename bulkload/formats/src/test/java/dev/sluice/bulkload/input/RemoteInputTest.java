@@ -1,0 +1,210 @@
+package dev.sluice.bulkload.input;
+
+import static dev.sluice.bulkload.store.testing.StoreFault.DENIED;
+import static dev.sluice.bulkload.store.testing.StoreFault.RESET;
+import static dev.sluice.bulkload.store.testing.StoreFault.SHORT_READ;
+import static dev.sluice.bulkload.store.testing.StoreFault.TIME_OUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.BlockStoreException.Kind;
+import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.store.StoreEntry;
+import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
+import dev.sluice.bulkload.store.testing.StoreFault;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Input in a block store. {@code TablesTest} reads every format from one. */
+class RemoteInputTest {
+    private final InMemoryBlockStore memory = new InMemoryBlockStore();
+    private BlockStore store = memory;
+
+    @Test
+    void readsWhatWarehousesWrite() throws Exception {
+        put("out/_SUCCESS", "");
+        put("out/._SUCCESS.crc", "x");
+        put("out/_committed_17", "{}");
+        put("out/day=1_$folder$", "");
+        put("out/day=1/.part-0.csv.crc", "x");
+        put("out/day=1/part-0.csv", "id,v\na,1\n");
+        memory.put("out/day=2%3A/part-0.csv.gz", gzip("id,v\nb,2\n"));
+        put("out/day=3/000000_0", "id,v\nc,3\nd");
+        put("out/day=3/000001_0", ",4\n");
+        put("out/day=4/000000_0", "{\"id\":\"e\",\"v\":5}\n");
+        put("out/day=4/000001_0", "{\"id\":\"f\",\"v\":6}\n");
+        put("out-of-scope.csv", "id,v\nz,9\n");
+
+        assertThat(Inputs.read(path("out"), Columns.chosen("id", "day", "v", null)))
+                .containsExactly("a|1|1|0", "b|2:|2|0", "c|3|3|0", "d|3|4|0", "e|4|5|0", "f|4|6|0");
+    }
+
+    @Test
+    void refusesTablesAndUnfinishedJobs() {
+        put("delta/_delta_log/0.json", "{}");
+        put("delta/day=1/a.csv", "hash_key,value\na,1\n");
+        put("iceberg/metadata/v1.metadata.json", "{}");
+        put("job/_temporary/0/task/a.csv", "");
+        put("job/a.csv", "hash_key,value\na,1\n");
+
+        assertThatThrownBy(() -> read("delta")).hasMessageStartingWith("s3://bucket/delta: is a Delta Lake table");
+        assertThatThrownBy(() -> read("delta/day=1")).hasMessageContaining("table at s3://bucket/delta,");
+        assertThatThrownBy(() -> read("iceberg")).hasMessageContaining("Iceberg");
+        assertThatThrownBy(() -> read("job")).hasMessageContaining("no _SUCCESS");
+    }
+
+    @Test
+    void interruptedResponsesAreResumed() throws Exception {
+        String text = "hash_key,value\n" + "key,value\n".repeat(50_000);
+        put("rows.csv", text);
+        memory.put("rows.csv.gz", gzip(text));
+        for (String name : List.of("rows.csv", "rows.csv.gz")) {
+            memory.failReads(name, SHORT_READ, TIME_OUT, RESET, SHORT_READ);
+            assertThat(read(name)).hasSize(50_000).containsOnly("key||value|0");
+        }
+        assertThat(memory.bytesRead("rows.csv")).isEqualTo(text.length());
+    }
+
+    @Test
+    void aLastingFailureIsNotTheEndOfTheFile() {
+        put("rows.csv", "hash_key,value\na,1\n");
+        memory.failReads("rows.csv", DENIED);
+        assertThatThrownBy(() -> read("rows.csv")).hasMessageContaining("permission denied");
+        memory.failReads("rows.csv", Collections.nCopies(100, SHORT_READ).toArray(StoreFault[]::new));
+        assertThatThrownBy(() -> read("rows.csv"))
+                .hasMessageContaining("the response ended at byte")
+                .hasMessageNotContaining("corrupt");
+    }
+
+    @Test
+    void aFailedLookupDoesNotSkipACheck() {
+        put("job/_temporary/0/task/a.csv", "");
+        put("job/a.csv", "hash_key,value\na,1\n");
+        intercept("fileEntry", "/job/_temporary/0", () -> {
+            throw new BlockStoreException(Kind.TRANSIENT, "slow down");
+        });
+        assertThatThrownBy(() -> read("job")).hasMessage("slow down");
+    }
+
+    @Test
+    void aFileNeedsNoPermissionToList() throws Exception {
+        put("rows.csv", "hash_key,value\na,1\n");
+        for (String method : List.of("list", "entries")) {
+            intercept(method, "", () -> {
+                throw BlockStoreException.denied("denied", null);
+            });
+        }
+        assertThat(read("rows.csv")).containsExactly("a||1|0");
+    }
+
+    @Test
+    void anInputThatChangesIsRefused() throws Exception {
+        for (String[] change : new String[][] {
+            {"out/b.csv", "hash_key,value\n"},
+            {"out/b.csv", "hash_key,value\nb,2\nc,3\n"},
+            {"out/c.csv", "hash_key,value\nc,3\n"}
+        }) {
+            put("out/a.csv", "hash_key,value\na,1\n");
+            put("out/b.csv", "hash_key,value\nb,2\n");
+            try (RowSource rows = Inputs.open(path("out"), Columns.DEFAULTS)) {
+                put(change[0], change[1]);
+                assertThatThrownBy(() -> RowFormatTest.read(rows))
+                        .hasMessageContaining(change[0] + ": changed while it was being read");
+            }
+        }
+        RowSource rows = Inputs.open(path("out"), Columns.DEFAULTS);
+        put("out/_SUCCESS", "");
+        assertThat(RowFormatTest.read(rows)).hasSize(3);
+    }
+
+    @Test
+    void aNewVersionOfTheSameSizeIsRefused() {
+        put("rows.csv", "hash_key,value\na,1\n");
+        AtomicInteger version = new AtomicInteger();
+        intercept("fileEntry", "/rows.csv", () -> StoreEntry.file("rows.csv", 19, "v" + version.incrementAndGet()));
+        assertThatThrownBy(() -> read("rows.csv")).hasMessageContaining("changed while it was being read");
+    }
+
+    /** The pattern of the Parquet reader, with few columns and with more than the cache has chunks. */
+    @Test
+    void interleavedColumnsAreNotFetchedOverAndOver() throws Exception {
+        byte[] content = new byte[48 << 20];
+        new Random(1).nextBytes(content);
+        for (int columns : new int[] {4, 192}) {
+            String name = "columns" + columns;
+            memory.put(name, content).failReads(name, SHORT_READ, RESET);
+            int page = 8 << 10;
+            int column = content.length / columns;
+            try (FileChannel file = FileChannel.open(path(name))) {
+                for (int offset = 0; offset < column; offset += page) {
+                    for (int from = offset; from < content.length; from += column) {
+                        ByteBuffer target = ByteBuffer.allocate(page);
+                        while (target.hasRemaining()) {
+                            assertThat(file.read(target, from + target.position()))
+                                    .isPositive();
+                        }
+                        assertThat(Arrays.mismatch(target.array(), 0, page, content, from, from + page))
+                                .isNegative();
+                    }
+                }
+            }
+            assertThat(memory.bytesRead(name)).as(name).isLessThan((columns == 4 ? 11L : 30L) * content.length / 10);
+        }
+    }
+
+    /** Replaces the store's answer to one method, for the paths with a prefix. */
+    private void intercept(String name, String prefix, Callable<@Nullable Object> answer) {
+        BlockStore inner = store;
+        store = (BlockStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {BlockStore.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals(name) && ((String) arguments[0]).startsWith(prefix)
+                                ? answer.call()
+                                : method.invoke(inner, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getTargetException();
+                    }
+                });
+    }
+
+    private void put(String path, String text) {
+        memory.put(path, text.getBytes(UTF_8));
+    }
+
+    private Path path(String path) {
+        return new StoreFileSystem("s3://bucket", store, new Patience(20_000, ms -> {})).getPath("/" + path);
+    }
+
+    private List<String> read(String path) throws IOException {
+        return Inputs.read(path(path));
+    }
+
+    private static byte[] gzip(String text) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(bytes)) {
+            out.write(text.getBytes(UTF_8));
+        }
+        return bytes.toByteArray();
+    }
+}
