@@ -194,8 +194,8 @@ public record Columns(
         return split(hashKey);
     }
 
-    /** A backslash makes a comma part of a name. */
-    private static List<String> split(String list) {
+    /** Splits a comma-separated list of columns. A backslash makes a comma part of a name. */
+    public static List<String> split(String list) {
         if (list.indexOf(',') < 0) {
             return List.of(list);
         }

@@ -3,6 +3,7 @@ package dev.sluice.bulkload.build;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,13 @@ public final class RecordEncoder {
     private byte[] bytes = new byte[256];
     private int length;
     private boolean hasKeyPart;
+
+    /** Returns an entity in which each of the fields is null. */
+    public static byte[] allNull(Collection<String> names) {
+        RecordEncoder entity = new RecordEncoder();
+        names.stream().sorted(NAME_ORDER).forEach(name -> entity.addField(name.getBytes(UTF_8), null));
+        return entity.toArray();
+    }
 
     public void clear() {
         length = 0;

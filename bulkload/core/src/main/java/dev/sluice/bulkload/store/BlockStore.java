@@ -37,7 +37,17 @@ public interface BlockStore extends AutoCloseable {
         List<StoreEntry> entries = new ArrayList<>();
         for (String name : list(directory)) {
             String path = directory + (directory.endsWith("/") ? "" : "/") + name;
-            entries.add(list(path).isEmpty() ? fileEntry(path) : StoreEntry.directory(name));
+            try {
+                entries.add(fileEntry(path));
+            } catch (BlockStoreException e) {
+                // Stores differ in the error that they give for a directory.
+                if (e.kind() == BlockStoreException.Kind.TRANSIENT
+                        || e.isDenied()
+                        || list(path).isEmpty()) {
+                    throw e;
+                }
+                entries.add(StoreEntry.directory(name));
+            }
         }
         return entries;
     }

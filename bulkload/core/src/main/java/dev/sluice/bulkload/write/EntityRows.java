@@ -1,14 +1,11 @@
 package dev.sluice.bulkload.write;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.sluice.bulkload.build.EntityFields;
 import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.RowBytes;
 import dev.sluice.bulkload.rows.Tombstone;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Set;
 
 /** Turns sorted entities into one row per field. The rows are sorted too, because a stored key begins with the length of its hash key. */
 final class EntityRows extends RowSlices {
@@ -24,20 +21,13 @@ final class EntityRows extends RowSlices {
     private long entitiesRead;
 
     /**
-     * @param deletedEntity the result of {@link #allNull}, which stands for each delete
+     * @param deletedEntity the result of {@link RecordEncoder#allNull}, which stands for each delete
      * @param deletesNulls false if a null yields nothing instead of a delete
      */
     EntityRows(RowSlices entities, byte[] deletedEntity, boolean deletesNulls) {
         this.entities = entities;
         this.deletedEntity = deletedEntity;
         this.deletesNulls = deletesNulls;
-    }
-
-    /** Returns an entity in which each of the fields is null. */
-    static byte[] allNull(Set<String> names) {
-        RecordEncoder entity = new RecordEncoder();
-        names.stream().sorted(RecordEncoder.NAME_ORDER).forEach(name -> entity.addField(name.getBytes(UTF_8), null));
-        return entity.toArray();
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.build.BuildProgress.Phase;
 import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.PageMemory;
 import dev.sluice.bulkload.build.ReadAhead;
+import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowExpiry;
@@ -234,7 +235,7 @@ public final class FileSetBuilder {
             }
             meter.onPhase(Phase.WRITING);
             BuildResult result =
-                    writeAll(rows.fieldNames().map(EntityRows::allNull).orElse(null));
+                    writeAll(rows.fieldNames().map(RecordEncoder::allNull).orElse(null));
             buffer.requireSameFiles();
             set.commit(signedInfo(result.manifests()), result.manifests());
             meter.onPhase(Phase.DONE);

@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.parquet;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.bulkload.build.FloatText;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import dev.sluice.bulkload.build.FloatText;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.parquet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.bulkload.build.FloatText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.List;

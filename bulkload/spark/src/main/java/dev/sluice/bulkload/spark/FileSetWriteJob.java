@@ -28,15 +28,14 @@ final class FileSetWriteJob {
 
     private FileSetWriteJob() {}
 
-    /** The data has the columns of {@link InputColumns#of}. */
-    static void run(FileSetDirectory set, Configuration conf, WriteOptions options, SaveMode mode, Dataset<Row> data)
+    static void run(FileSetDirectory set, Configuration conf, WriteOptions options, SaveMode mode, InputColumns columns)
             throws IOException {
         long nowWallMs = System.currentTimeMillis();
         String jobPrefix = BuildName.of(nowWallMs) + "-";
         Optional<PrivateKey> signingKey = options.readSigningKey();
         try (FileSetCommit commit =
                 new FileSetCommit(set, jobPrefix, options, signingKey, mode != SaveMode.Overwrite, nowWallMs)) {
-            Map<Integer, WrittenPartition> written = write(set, conf, options, jobPrefix, nowWallMs, data);
+            Map<Integer, WrittenPartition> written = write(set, conf, options, jobPrefix, nowWallMs, columns);
             commit.publish(written);
             LOG.info(
                     "{}: wrote {} rows, {} files, {} bytes; skipped {} rows with duplicate keys",
@@ -60,8 +59,12 @@ final class FileSetWriteJob {
             WriteOptions options,
             String jobPrefix,
             long nowWallMs,
-            Dataset<Row> data) {
-        StoredRowEncoder storedRows = new StoredRowEncoder(ShuffleKeys.of(options.partitions()), nowWallMs);
+            InputColumns columns) {
+        Dataset<Row> data = columns.selected();
+        StoredRowEncoder storedRows = new StoredRowEncoder(
+                ShuffleKeys.of(options.partitions()),
+                nowWallMs,
+                !columns.fieldNames().isEmpty());
         // Sorting by value too makes the choice among duplicate keys independent of input order.
         Dataset<Row> sorted = data.mapPartitions(storedRows, Encoders.row(StoredRowEncoder.SCHEMA))
                 .repartition(options.partitions(), functions.col(StoredRowEncoder.ROUTE))
@@ -72,7 +75,7 @@ final class FileSetWriteJob {
         List<Row> results;
         try {
             results = sorted.javaRDD()
-                    .mapPartitions(new TaskWriter(set.location(), jobPrefix, options, sharedConf))
+                    .mapPartitions(new TaskWriter(set.location(), jobPrefix, options, columns.fieldNames(), sharedConf))
                     .collect();
         } finally {
             sharedConf.destroy();

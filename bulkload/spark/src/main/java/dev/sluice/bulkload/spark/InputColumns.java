@@ -1,9 +1,13 @@
 package dev.sluice.bulkload.spark;
 
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.RecordEncoder;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -15,94 +19,139 @@ import org.apache.spark.sql.types.StructField;
 
 /** Selects the key, value, TTL and delete columns of the input and casts each to its canonical type. */
 final class InputColumns {
-    private static final List<DataType> BYTES = List.of(DataTypes.BinaryType, DataTypes.StringType);
-    private static final List<DataType> SECONDS = List.of(DataTypes.IntegerType, DataTypes.LongType);
+    private static final Types BYTES = Types.of(DataTypes.BinaryType, DataTypes.StringType);
+    private static final Types SECONDS = Types.of(DataTypes.IntegerType, DataTypes.LongType);
+    private static final Types KEY =
+            new Types(ValueText::isScalar, "binary, string, boolean, number, date or timestamp");
+    private static final Types FIELD =
+            new Types(ValueText::isSupported, KEY.text + ", or an array, map or struct of those");
 
+    private final Dataset<Row> data;
+    private final Map<String, String> options;
     private final Column hashKey;
     private final Column sortKey;
     private final Column value;
     private final Column ttl;
     private final Column delete;
+    private final List<String> fieldNames;
 
-    private InputColumns(Column hashKey, Column sortKey, Column value, Column ttl, Column delete) {
-        this.delete = delete;
-        this.hashKey = hashKey;
-        this.sortKey = sortKey;
-        this.value = value;
-        this.ttl = ttl;
+    private record Types(Predicate<DataType> allows, String text) {
+        static Types of(DataType... types) {
+            return new Types(
+                    List.of(types)::contains,
+                    Arrays.stream(types).map(DataType::simpleString).collect(Collectors.joining(" or ")));
+        }
     }
 
     /** Resolves the columns. Throws {@link IllegalArgumentException} if one is missing or has an unsupported type. */
-    static InputColumns resolve(Dataset<Row> data, Map<String, String> options) {
-        Column hashKey = require(data, options, WriteOptions.HASH_KEY, "hash_key", BYTES);
-        Optional<Column> sortKey = find(data, options, WriteOptions.SORT_KEY, "sort_key", BYTES);
-        Optional<Column> delete = Optional.ofNullable(options.get(WriteOptions.DELETE))
-                .map(name -> column(data, WriteOptions.DELETE, name, List.of(DataTypes.BooleanType)));
+    InputColumns(Dataset<Row> data, Map<String, String> options) {
+        this.data = data;
+        this.options = options;
+        String key = options.getOrDefault(WriteOptions.HASH_KEY, "hash_key");
+        List<StructField> keyParts = (named(key).isEmpty() ? Columns.split(key) : List.of(key))
+                .stream().map(part -> require(WriteOptions.HASH_KEY, part, KEY)).toList();
+        String fields = options.get(WriteOptions.FIELDS);
+        Optional<StructField> sort = fields == null ? find(WriteOptions.SORT_KEY, "sort_key", BYTES) : Optional.empty();
+        Optional<StructField> flag = Optional.ofNullable(options.get(WriteOptions.DELETE))
+                .map(name -> require(WriteOptions.DELETE, name, Types.of(DataTypes.BooleanType)));
         // A list of deletes needs no value column.
-        Column value = delete.isPresent()
-                ? find(data, options, WriteOptions.VALUE, "value", BYTES).orElse(functions.lit(null))
-                : require(data, options, WriteOptions.VALUE, "value", BYTES);
-        Optional<Column> ttl = find(data, options, WriteOptions.TTL, "ttl", SECONDS);
-        Column none = functions.lit(new byte[0]);
-        return new InputColumns(
-                hashKey.cast(DataTypes.BinaryType),
-                sortKey.map(column -> functions.coalesce(column.cast(DataTypes.BinaryType), none))
-                        .orElse(none),
-                value.cast(DataTypes.BinaryType),
-                ttl.map(column -> functions.coalesce(column.cast(DataTypes.LongType), functions.lit(0L)))
-                        .orElse(functions.lit(0L)),
-                delete.map(column -> functions.coalesce(column, functions.lit(false)))
-                        .orElse(functions.lit(false)));
+        Optional<StructField> single = fields != null
+                ? Optional.empty()
+                : flag.isPresent()
+                        ? find(WriteOptions.VALUE, "value", BYTES)
+                        : Optional.of(
+                                require(WriteOptions.VALUE, options.getOrDefault(WriteOptions.VALUE, "value"), BYTES));
+        Optional<StructField> seconds = find(WriteOptions.TTL, "ttl", SECONDS);
+        List<StructField> used = new ArrayList<>(keyParts);
+        flag.ifPresent(used::add);
+        seconds.ifPresent(used::add);
+
+        this.fieldNames = fields == null ? List.of() : selectFields(fields, used);
+        boolean hasFields = !fieldNames.isEmpty()
+                && (flag.isEmpty()
+                        || fieldNames.stream().anyMatch(name -> !named(name).isEmpty()));
+        this.hashKey = RecordColumns.hashKey(keyParts);
+        this.sortKey = orElse(sort, DataTypes.BinaryType, new byte[0]);
+        this.value = hasFields
+                ? RecordColumns.entity(
+                        fieldNames,
+                        fieldNames.stream()
+                                .map(name -> require(WriteOptions.FIELDS, name, FIELD))
+                                .toList())
+                : single.map(RecordColumns::column).orElse(functions.lit(null)).cast(DataTypes.BinaryType);
+        this.ttl = orElse(seconds, DataTypes.LongType, 0L);
+        this.delete = orElse(flag, DataTypes.BooleanType, false);
     }
 
     /** Selects hash key, sort key, value (all binary), TTL (long) and delete flag. Only the hash key and the value can be null. */
-    Dataset<Row> of(Dataset<Row> data) {
+    Dataset<Row> selected() {
         return data.select(hashKey.as("h"), sortKey.as("s"), value.as("v"), ttl.as("t"), delete.as("d"));
     }
 
-    /** Resolves a required column. */
-    private static Column require(
-            Dataset<Row> data, Map<String, String> options, String option, String defaultName, List<DataType> types) {
-        return column(data, option, options.getOrDefault(option, defaultName), types);
+    /** The sorted names of the fields, if each value is an entity; otherwise empty. */
+    List<String> fieldNames() {
+        return fieldNames;
+    }
+
+    private List<String> selectFields(String list, List<StructField> used) {
+        String given = "option " + WriteOptions.FIELDS + " = '" + list + "': ";
+        if (options.containsKey(WriteOptions.SORT_KEY) || options.containsKey(WriteOptions.VALUE)) {
+            throw new IllegalArgumentException(
+                    given + "cannot be combined with sortKey or value: the names of the fields are the sort keys");
+        }
+        List<String> names = list.equals(Columns.WHOLE_ROW)
+                ? Arrays.stream(data.schema().fields())
+                        .filter(field -> !used.contains(field))
+                        .map(StructField::name)
+                        .toList()
+                : Columns.split(list);
+        if (names.isEmpty() || names.contains("") || names.stream().distinct().count() < names.size()) {
+            throw new IllegalArgumentException(given + "selects " + names
+                    + ", expected one or more columns with distinct names that are not empty");
+        }
+        return names.stream().sorted(RecordEncoder.NAME_ORDER).toList();
+    }
+
+    private static Column orElse(Optional<StructField> field, DataType type, Object absent) {
+        return field.map(found -> functions.coalesce(RecordColumns.column(found).cast(type), functions.lit(absent)))
+                .orElse(functions.lit(absent));
     }
 
     /** Resolves a column that is required only if the option names it. */
-    private static Optional<Column> find(
-            Dataset<Row> data, Map<String, String> options, String option, String defaultName, List<DataType> types) {
-        String name = options.get(option);
-        if (name != null) {
-            return Optional.of(column(data, option, name, types));
-        }
-        return Arrays.stream(data.schema().fields())
-                        .anyMatch(field -> field.name().equalsIgnoreCase(defaultName))
-                ? Optional.of(column(data, option, defaultName, types))
+    private Optional<StructField> find(String option, String defaultName, Types types) {
+        return options.containsKey(option) || !named(defaultName).isEmpty()
+                ? Optional.of(require(option, options.getOrDefault(option, defaultName), types))
                 : Optional.empty();
     }
 
-    private static Column column(Dataset<Row> data, String option, String name, List<DataType> types) {
+    /** Case is ignored unless a name matches exactly. */
+    private List<StructField> named(String name) {
         StructField[] fields = data.schema().fields();
         List<StructField> exact =
-                Arrays.stream(fields).filter(field -> field.name().equals(name)).collect(Collectors.toList());
-        List<StructField> found = !exact.isEmpty()
+                Arrays.stream(fields).filter(field -> field.name().equals(name)).toList();
+        return !exact.isEmpty()
                 ? exact
                 : Arrays.stream(fields)
                         .filter(field -> field.name().equalsIgnoreCase(name))
-                        .collect(Collectors.toList());
-        String expected = types.stream().map(DataType::simpleString).collect(Collectors.joining(" or "));
+                        .toList();
+    }
+
+    private StructField require(String option, String name, Types types) {
+        List<StructField> found = named(name);
         if (found.size() != 1) {
             throw new IllegalArgumentException("column '" + name + "' (option " + option + "): "
                     + (found.isEmpty() ? "does not exist" : "occurs " + found.size() + " times")
                     + ", expected one column of type "
-                    + expected + "; the columns are "
-                    + Arrays.stream(fields)
+                    + types.text + "; the columns are "
+                    + Arrays.stream(data.schema().fields())
                             .map(field -> field.name() + " " + field.dataType().simpleString())
                             .collect(Collectors.joining(", ")));
         }
         StructField field = found.get(0);
-        if (!types.contains(field.dataType())) {
+        if (!types.allows.test(field.dataType())) {
             throw new IllegalArgumentException("column '" + field.name() + "' (option " + option + "): its type is "
-                    + field.dataType().simpleString() + ", expected " + expected);
+                    + field.dataType().simpleString() + ", expected " + types.text);
         }
-        return data.col("`" + field.name().replace("`", "``") + "`");
+        return field;
     }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.bulkload.spark;
 
+import dev.sluice.bulkload.build.EntityFields;
+import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
@@ -7,6 +9,7 @@ import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
+import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -35,6 +38,7 @@ final class PartitionOutput implements AutoCloseable {
     private final String namePrefix;
     private final Consumer<org.apache.hadoop.fs.Path> beforeUpload;
     private final SstWriter writer;
+    private final byte[] deletedEntity;
     private final List<SstFile> files = new ArrayList<>();
     private byte @Nullable [] key;
     private byte[] value = new byte[0];
@@ -42,14 +46,16 @@ final class PartitionOutput implements AutoCloseable {
     private long deletes;
     private long duplicates;
 
-    /** {@code beforeUpload} is called with each file's target path before its upload starts. */
+    /** {@code beforeUpload} is called with each file's target path before its upload starts. With field names, each row is an entity. */
     PartitionOutput(
             FileSetDirectory set,
             int partition,
             String namePrefix,
             Path localDirectory,
             SstOptions sst,
+            List<String> fieldNames,
             Consumer<org.apache.hadoop.fs.Path> beforeUpload) {
+        this.deletedEntity = RecordEncoder.allNull(fieldNames);
         this.set = set;
         this.partition = partition;
         this.namePrefix = namePrefix;
@@ -89,8 +95,25 @@ final class PartitionOutput implements AutoCloseable {
     }
 
     private void write(byte[] currentKey) throws IOException {
-        writer.add(currentKey, value);
-        if (Tombstone.matches(value)) {
+        if (deletedEntity.length == 0) {
+            write(currentKey, value);
+            return;
+        }
+        EntityFields fields = Tombstone.matches(value)
+                ? new EntityFields().open(deletedEntity, 0, deletedEntity.length)
+                : new EntityFields().open(value, StoredValue.HEADER_BYTES, value.length);
+        while (fields.next()) {
+            byte[] fieldKey = Arrays.copyOf(currentKey, currentKey.length + fields.nameLength());
+            fields.copyName(fieldKey, currentKey.length);
+            byte[] fieldValue = Arrays.copyOf(value, StoredValue.HEADER_BYTES + fields.valueLength());
+            fields.copyValue(fieldValue, StoredValue.HEADER_BYTES);
+            write(fieldKey, fields.isNull() ? Tombstone.value() : fieldValue);
+        }
+    }
+
+    private void write(byte[] storedKey, byte[] storedValue) throws IOException {
+        writer.add(storedKey, storedValue);
+        if (Tombstone.matches(storedValue)) {
             deletes++;
         } else {
             rows++;

@@ -69,10 +69,10 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
         SaveMode mode = requestedMode(context.sparkContext(), passedMode);
         try (FileSetDirectory set = FileSetDirectory.of(WriteOptions.path(options), conf)) {
             WriteOptions write = WriteOptions.parse(options, set.app());
-            InputColumns columns = InputColumns.resolve(data, options);
+            InputColumns columns = new InputColumns(data, options);
             FileSetRelation relation = new FileSetRelation(context, set.location(), conf, write.tempDir());
             if (mode == SaveMode.Overwrite || !set.exists()) {
-                FileSetWriteJob.run(set, conf, write, mode, columns.of(data));
+                FileSetWriteJob.run(set, conf, write, mode, columns);
                 relation.refreshCachedQueries();
             } else if (mode == SaveMode.Ignore) {
                 LOG.info("{}: the set exists and is left unchanged", set.location());

@@ -33,9 +33,11 @@ final class StoredRowEncoder implements MapPartitionsFunction<Row, Row> {
 
     private final int[] routes;
     private final int expiryNow;
+    private final boolean hasEntities;
 
     /** Takes one route per partition. TTLs start at {@code nowWallMs}, so that a retried task produces the same output. */
-    StoredRowEncoder(int[] routes, long nowWallMs) {
+    StoredRowEncoder(int[] routes, long nowWallMs, boolean hasEntities) {
+        this.hasEntities = hasEntities;
         this.routes = routes;
         this.expiryNow = StoredValue.expiryNow(nowWallMs);
     }
@@ -76,6 +78,10 @@ final class StoredRowEncoder implements MapPartitionsFunction<Row, Row> {
     private String fault(byte @Nullable [] hashKey, byte @Nullable [] value, long ttlSeconds) {
         if (hashKey == null) {
             return "the hash key is null";
+        }
+        // Without a hash key, the sort keys would spread the fields over the partitions.
+        if (hasEntities && hashKey.length == 0) {
+            return "the hash key is empty";
         }
         if (hashKey.length > StoredKey.HASH_KEY_BYTES_MAX) {
             return "the hash key has " + hashKey.length + " bytes, above the limit of " + StoredKey.HASH_KEY_BYTES_MAX;

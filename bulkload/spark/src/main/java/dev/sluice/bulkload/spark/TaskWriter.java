@@ -28,12 +28,19 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
     private final String location;
     private final String jobPrefix;
     private final WriteOptions options;
+    private final List<String> fieldNames;
     private final Broadcast<SerializableConfiguration> conf;
 
-    TaskWriter(String location, String jobPrefix, WriteOptions options, Broadcast<SerializableConfiguration> conf) {
+    TaskWriter(
+            String location,
+            String jobPrefix,
+            WriteOptions options,
+            List<String> fieldNames,
+            Broadcast<SerializableConfiguration> conf) {
         this.location = location;
         this.jobPrefix = jobPrefix;
         this.options = options;
+        this.fieldNames = new ArrayList<>(fieldNames);
         this.conf = conf;
     }
 
@@ -104,7 +111,7 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
         private PartitionOutput begin(byte[] key) {
             int partition = PartitionHash.partitionIndex(PartitionHash.ofStoredKey(key), options.partitions());
             String prefix = jobPrefix + context.taskAttemptId() + "-";
-            return new PartitionOutput(set, partition, prefix, local, options.sst(), this::onUpload);
+            return new PartitionOutput(set, partition, prefix, local, options.sst(), fieldNames, this::onUpload);
         }
 
         private void onUpload(org.apache.hadoop.fs.Path file) {

@@ -36,6 +36,7 @@ record WriteOptions(
     static final String HASH_KEY = "hashKey";
     static final String SORT_KEY = "sortKey";
     static final String VALUE = "value";
+    static final String FIELDS = "fields";
     static final String TTL = "ttl";
     static final String DELETE = "delete";
     static final String APP = "app";
@@ -51,6 +52,7 @@ record WriteOptions(
             HASH_KEY,
             SORT_KEY,
             VALUE,
+            FIELDS,
             TTL,
             DELETE,
             APP,

@@ -36,7 +36,7 @@ class OptionsTest {
                 "fileSize|64m|option fileSize = '64m': expected a number of 1 or more",
                 "compression|gzip|option compression = 'gzip': expected one of none, lz4, zstd",
                 "partitons|8|option partitons: unknown option, expected one of path, partitions, hashKey",
-                "hashKey|uid|column 'uid' (option hashKey): does not exist, expected one column of type binary or string;"
+                "hashKey|uid|column 'uid' (option hashKey): does not exist, expected one column of type binary, string, boolean, number, date or timestamp;"
                         + " the columns are id string, n double, twice string, twice string, v binary, ttl string",
                 "value|n|column 'n' (option value): its type is double, expected binary or string",
                 "value|twice|column 'twice' (option value): occurs 2 times",

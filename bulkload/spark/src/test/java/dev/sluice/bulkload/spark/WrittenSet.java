@@ -90,7 +90,7 @@ final class WrittenSet {
     private static SortedMap<String, String> rows(List<Path> files) throws IOException {
         HexFormat hex = HexFormat.of();
         SortedMap<String, String> rows = new TreeMap<>();
-        try (SstMerge merge = new SstMerge(files)) {
+        try (SstMerge merge = new SstMerge(files, true)) {
             while (merge.next()) {
                 rows.put(hex.formatHex(merge.key()), hex.formatHex(merge.value()));
             }

@@ -1,4 +1,4 @@
-package dev.sluice.bulkload.parquet;
+package dev.sluice.bulkload.build;
 
 import com.fasterxml.jackson.core.io.NumberOutput;
 import java.math.BigDecimal;
@@ -8,11 +8,11 @@ import java.math.MathContext;
  * Formats floating-point numbers with the fewest digits that read back as the same number. The notation is that of earlier releases:
  * Python's for a column of its own, and JavaScript's in JSON.
  */
-final class FloatText {
+public final class FloatText {
     private FloatText() {}
 
-    /** @param isSingle whether the number has 32 bits */
-    static String plain(double number, boolean isSingle) {
+    /** Formats a column of its own. A single number has 32 bits. */
+    public static String plain(double number, boolean isSingle) {
         if (!Double.isFinite(number)) {
             String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : "";
             return sign + (Double.isNaN(number) ? "nan" : "inf");
@@ -21,12 +21,12 @@ final class FloatText {
     }
 
     /** Quotes NaN and the infinities, as PostgreSQL does, because they are not valid JSON numbers. */
-    static String json(double number, boolean isSingle) {
+    public static String json(double number, boolean isSingle) {
         return Double.isFinite(number) ? finite(number, isSingle, true) : "\"" + number + "\"";
     }
 
     /** Converts the bits of a 16-bit number. */
-    static double ofHalf(int bits) {
+    public static double ofHalf(int bits) {
         int exponent = bits >> 10 & 0x1f;
         int fraction = bits & 0x3ff;
         double magnitude;

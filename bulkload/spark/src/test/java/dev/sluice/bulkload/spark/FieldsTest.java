@@ -1,0 +1,108 @@
+package dev.sluice.bulkload.spark;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.StoredValue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tables that are written as one row per column. */
+@Tag("long")
+class FieldsTest {
+    private static final HexFormat HEX = HexFormat.of();
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void oneRecordOfAnEntityWinsAsAWhole() throws Exception {
+        String table = """
+                SELECT * FROM VALUES (1, 'e:u', 'a', null, 60, false), (1, 'e:u', null, 'b', 0, false),
+                  (2, 'us', 'a', 'b', 0, false), (2, 'us', null, null, 0, true), (3, 'us', '', 'b', null, null)
+                AS t(id, area, z, `é.x`, ttl, gone)""";
+
+        assertThat(write(table, Map.of("hashKey", "id,area", "fields", "*", "delete", "gone")))
+                .containsExactlyInAnyOrder(
+                        "1:e%3Au|z|a (expires)",
+                        "1:e%3Au|é.x|(delete)", "2:us|z|(delete)", "2:us|é.x|(delete)", "3:us|z|", "3:us|é.x|b");
+        assertThat(write("SELECT 7 AS id, true AS gone", Map.of("hashKey", "id", "fields", "b,a", "delete", "gone")))
+                .containsExactly("7|a|(delete)", "7|b|(delete)");
+        assertThat(write("SELECT 7 AS id, '%' AS area, 'v' AS value", Map.of("hashKey", "id,area")))
+                .containsExactly("7:%25||v");
+    }
+
+    @Test
+    void valuesHaveTheFormsOfParquetInput() throws Exception {
+        String table = """
+                SELECT 'k' AS hash_key, true AS a, -7 AS b, 0.250 AS c, 1e16D AS d, 0.1F AS e, DATE'2024-01-05' AS f,
+                  TIMESTAMP'2024-01-05 13:00:00.5+01' AS g, TIMESTAMP_NTZ'2024-01-05 12:00:00' AS h, X'41' AS i,
+                  named_struct('l', array(0.1F, null, float('nan')), 'm', map(1, 'é"'), 'b', X'41FF', 'd', DATE'2024-01-05') AS j""";
+
+        assertThat(write(table, Map.of("fields", "*")))
+                .containsExactly(
+                        "k|a|true",
+                        "k|b|-7",
+                        "k|c|0.250",
+                        "k|d|1e+16",
+                        "k|e|0.1",
+                        "k|f|2024-01-05",
+                        "k|g|2024-01-05 12:00:00.5+00",
+                        "k|h|2024-01-05 12:00:00",
+                        "k|i|A",
+                        "k|j|{\"l\":[0.1,null,\"NaN\"],\"m\":{\"1\":\"é\\\"\"},\"b\":\"A\\\\xFF\",\"d\":\"2024-01-05\"}");
+    }
+
+    @Test
+    void invalidSelectionsAndKeysAreRefused() {
+        String table = "SELECT '' AS hash_key, int(null) AS n, array(1) AS list";
+        Map.of(
+                        Map.of("fields", "n", "value", "n"), "cannot be combined with sortKey or value",
+                        Map.of("fields", "n,n"), "distinct names",
+                        Map.of("fields", "n,typo"), "column 'typo' (option fields): does not exist",
+                        Map.of("fields", "*", "hashKey", "list"), "(option hashKey): its type is array<int>",
+                        Map.of("fields", "n"), "the hash key is empty",
+                        Map.of("fields", "n", "hashKey", "hash_key,n"), "the hash key is null")
+                .forEach((options, reason) ->
+                        assertThatThrownBy(() -> write(table, options)).hasMessageContaining(reason));
+    }
+
+    private List<String> write(String query, Map<String, String> options) throws Exception {
+        TestSession.SPARK
+                .sql(query)
+                .write()
+                .format("sluice")
+                .options(options)
+                .option("partitions", 2)
+                .mode("overwrite")
+                .save("file:" + root + "/c1/orders");
+        List<String> rows = new ArrayList<>();
+        WrittenSet.read(root)
+                .forEach(partition -> partition.forEach((key, value) -> {
+                    int sortKey = 4 + 2 * Integer.parseInt(key.substring(0, 4), 16);
+                    rows.add(text(key.substring(4, sortKey)) + "|" + text(key.substring(sortKey)) + "|"
+                            + describe(value));
+                }));
+        return rows;
+    }
+
+    private static String describe(String value) {
+        if (Tombstone.matches(HEX.parseHex(value))) {
+            return "(delete)";
+        }
+        String never = HEX.formatHex(StoredValue.of(StoredValue.NEVER, 0, new byte[0]));
+        return text(value.substring(never.length())) + (value.startsWith(never) ? "" : " (expires)");
+    }
+
+    private static String text(String hex) {
+        return new String(HEX.parseHex(hex), UTF_8);
+    }
+}
