@@ -20,7 +20,8 @@ final class ManualBenchmarksTest {
     void documentedCommandsAreValid() throws IOException {
         List<String> commands = new ArrayList<>();
         try (Stream<Path> files = Files.walk(Path.of("..", "docs"))) {
-            for (Path page : files.filter(Files::isRegularFile).toList()) {
+            for (Path page :
+                    files.filter(file -> file.toString().endsWith(".md")).toList()) {
                 COMMAND.matcher(Files.readString(page))
                         .results()
                         .forEach(found -> commands.add(found.group(1).strip()));

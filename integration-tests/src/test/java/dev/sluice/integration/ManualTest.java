@@ -76,7 +76,7 @@ final class ManualTest {
     void linksResolve() throws IOException {
         List<Path> pages = new ArrayList<>(List.of(PROJECT.resolve("README.md"), PROJECT.resolve("CONTRIBUTING.md")));
         try (var files = Files.walk(MANUAL)) {
-            files.filter(Files::isRegularFile).forEach(pages::add);
+            files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
         }
         for (Path page : pages) {
             for (String link : all(LINK, Files.readString(page))) {

@@ -197,6 +197,22 @@ class TablesTest {
                 .getPath(input.toString());
     }
 
+    /** {@code GuidesTest} has no Parquet reader, so it only parses the README's first example. */
+    @Test
+    void theSampleHasTheRowsThatTheReadmeShows() throws Exception {
+        List<String> rows = rows(Path.of("../../docs/users.parquet"), fields("id", "*"));
+        assertThat(rows)
+                .filteredOn(row -> row.startsWith("42|"))
+                .containsExactlyInAnyOrder("42|age|36", "42|city|London", "42|joined|2024-05-06");
+        assertThat(Files.readString(Path.of("../../README.md")))
+                .contains(
+                        "loaded "
+                                + rows.stream()
+                                        .filter(row -> !row.endsWith("(delete)"))
+                                        .count() + " rows",
+                        "[b'London', b'36']");
+    }
+
     @Test
     void columnsWithoutANameAreNumberedAndDuplicatesAreRefused() throws Exception {
         assertThat(rows("a.csv", ",id,city\n0,7,Oslo\n", fields("id", "*"))).containsExactly("7|1|0", "7|city|Oslo");
@@ -281,7 +297,11 @@ class TablesTest {
     }
 
     private List<String> rows(String name, String text, Columns columns) throws Exception {
-        build(TestFile.open(Files.writeString(directory.resolve(name), text), columns), options(), builder -> builder);
+        return rows(Files.writeString(directory.resolve(name), text), columns);
+    }
+
+    private List<String> rows(Path file, Columns columns) throws Exception {
+        build(TestFile.open(file, columns), options(), builder -> builder);
         List<String> rows = new ArrayList<>();
         stored().forEach((key, value) -> {
             int sortKey = 4 + 2 * Integer.parseInt(key.substring(0, 4), 16);
