@@ -58,6 +58,22 @@ groups:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} cannot be used"
           description: "Repair or replace the disk, and restart the server. Until then, the replicas on that disk are unavailable."
 
+      - alert: SluiceStorageSick
+        expr: max by (job, node, directory) (sick_storage{condition!="recovering"}) > 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} {{ $labels.directory }} is hung, failing, or much slower than the other servers"
+          description: "'sluice doctor' shows the measurements, and whether the replicas have left. Repair the disk or server, or run drain_node."
+
+      - alert: SluiceDiskWritesSlow
+        expr: disk_write_latency_seconds > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A write to disk {{ $labels.directory }} on {{ $labels.instance }} takes {{ $value | humanizeDuration }}"
+          description: "Writes to the partitions with a member on this disk take at least as long. If all disks are slow, throttle the loads or add servers."
+
       - alert: SluiceServerFull
         expr: total_replicas >= replicas_max
         for: 10m

@@ -348,11 +348,20 @@ struct NodePlacement {
     3: optional NodeDrain drain;                    // absent: not draining
 }
 
+// A replica server or data directory that is hung, slow, failing or recovering.
+struct NodeFault {
+    1: string node = "";
+    2: string directory = "";                       // empty: the whole server
+    3: string condition = "";
+    4: string description = "";
+}
+
 struct QueryPlacementResponse {
     1: base.WireErrorCode err = {};
     2: list<NodePlacement> nodes = [];
     3: i32 misplacedCount;
     4: list<string> misplaced = [];                 // describes the first few
+    5: list<NodeFault> faults = [];
 }
 
 // Sluice extension.

@@ -116,9 +116,30 @@ struct NodeHello {
     7: optional string rack;         // absent or empty: none
 }
 
+// A disk whose log writes take less is never called slow.
+const i64 SLOW_WRITE_MICROS = 50000
+// A write that has waited this long is stalled.
+const i64 STALLED_WRITE_MS = 1000
+// The disk of a write that has waited this long is hung.
+const i64 HUNG_WRITE_MS = 8000
+
+// How one data directory has performed recently.
+struct DiskHealth {
+    1: string path;
+    2: i64 latencyMicros;            // of log writes: the median of the last 10 seconds
+    3: i64 waitMs;                   // of the oldest unfinished write, without the time in which the process was paused
+    4: i64 longestWaitMs;            // the maximum of waitMs in the last 10 seconds
+    5: optional string error;        // a current or recent I/O error
+    6: bool receivesTransfers;       // loads or learners are writing to it
+    7: optional list<base.WireGpid> replicas;  // absent while the disk is fast and not barred
+}
+
 struct Beat {
     1: i64 sequence;                 // increases within one stream
     2: optional i64 wallMs;          // the node's wall clock; absent from older releases
+    3: optional list<DiskHealth> disks;
+    4: optional i32 pausedPercent;   // the recent share of time in which the process did not run
+    5: optional list<string> barred; // repeats the last BeatReply, so that a new leader knows it
 }
 
 // The load phase that one member of a partition reports. Complete state, not a delta.
@@ -302,6 +323,7 @@ struct BeatReply {
     5: optional i64 wallMs;          // the leader's wall clock; absent from older releases
     6: optional bool leaderClockConfirmed;  // at least half of the replica servers agree with the leader's clock
     7: optional bool nodeClockConfirmed;    // a majority of the replica servers, at least two, agree with the receiver's clock
+    8: optional list<string> barred;        // the paths of the disks that may not join partitions; an empty path means the whole server
 }
 
 // The target state of a partition's members in a load. Sent to the primary, which forwards it to its group.

@@ -10,15 +10,35 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The racks and drains of the replica servers.
+ * The racks, drains and faults of the replica servers.
  *
  * @param racks the rack of every replica server; empty for a server without one
  * @param drains the servers that are draining or drained
  * @param misplacedCount how many partitions could be spread more evenly over the racks
  * @param misplaced descriptions of the first few of them
+ * @param faults the servers and data directories that are not healthy
  */
 public record PlacementStatus(
-        Map<HostPort, String> racks, Map<HostPort, Drain> drains, int misplacedCount, List<String> misplaced) {
+        Map<HostPort, String> racks,
+        Map<HostPort, Drain> drains,
+        int misplacedCount,
+        List<String> misplaced,
+        List<Fault> faults) {
+    /** Creates a status without faults. */
+    public PlacementStatus(
+            Map<HostPort, String> racks, Map<HostPort, Drain> drains, int misplacedCount, List<String> misplaced) {
+        this(racks, drains, misplacedCount, misplaced, List.of());
+    }
+
+    /**
+     * A server or data directory that is not healthy.
+     *
+     * @param directory its path; empty for the whole server
+     * @param condition {@code hung}, {@code evicted}, {@code slow}, {@code failing} or {@code recovering}
+     * @param description the measurements or the error, and what the cluster does about it
+     */
+    public record Fault(HostPort server, String directory, String condition, String description) {}
+
     /**
      * The progress of a drain.
      *
@@ -48,6 +68,13 @@ public record PlacementStatus(
                 Collections.unmodifiableMap(racks),
                 Collections.unmodifiableMap(drains),
                 reply.getMisplacedCount(),
-                List.copyOf(reply.getMisplaced()));
+                List.copyOf(reply.getMisplaced()),
+                reply.getFaults().stream()
+                        .map(fault -> new Fault(
+                                HostPort.parse(fault.getNode()),
+                                fault.getDirectory(),
+                                fault.getCondition(),
+                                fault.getDescription()))
+                        .toList());
     }
 }

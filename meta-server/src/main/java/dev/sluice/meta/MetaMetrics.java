@@ -128,6 +128,22 @@ final class MetaMetrics {
                 "misplaced_partitions",
                 "Partitions that could be spread more evenly over the racks that have a live server.",
                 care::misplacedPartitions);
+        metrics.gauges(
+                "sick_storage",
+                "1 for each data directory that is hung, evicted, slow, failing or recovering. An empty directory means the whole server.",
+                () -> registry.sicknesses().stream()
+                        .collect(Collectors.toMap(
+                                sickness -> Map.of(
+                                        "node",
+                                        sickness.node().toString(),
+                                        "directory",
+                                        sickness.directory(),
+                                        "condition",
+                                        sickness.condition().word()),
+                                sickness -> 1.0)),
+                "node",
+                "directory",
+                "condition");
         metrics.gauge(
                 "draining_nodes",
                 "Replica servers that are draining or drained.",

@@ -200,7 +200,8 @@ public record MetaWiring(
                 () -> new Guardian(
                         config.get(MetaOptions.ASSIGN_DELAY_MS),
                         (state, gpid, learner, view) -> loads.admits(state, gpid, learner),
-                        keptEpochs::findOnlyCopy),
+                        keptEpochs::findOnlyCopy,
+                        nodeOptions.minReplicaCount()),
                 freeze,
                 () -> balanceOptions(config, ignoredApps));
         PrimaryReadiness primaries = new PrimaryReadiness(loop, owner);

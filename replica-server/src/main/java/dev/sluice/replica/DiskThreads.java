@@ -1,54 +1,90 @@
 package dev.sluice.replica;
 
+import dev.sluice.common.config.Config;
+import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.Clock;
-import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
-import dev.sluice.replica.disk.SlowDiskDetector;
+import dev.sluice.replica.disk.DiskWatch;
+import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.LogWriter;
+import dev.sluice.replica.log.MutationLog;
+import dev.sluice.replica.log.SegmentedMutationLog;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /** The threads for blocking disk I/O. Each data directory has its own, so a slow or hung disk delays only its own replicas. */
 final class DiskThreads implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(DiskThreads.class);
+
     private static final int MAINTENANCE_THREADS = 3;
     /** More than the default limit of concurrent ingests, so that a switch of generations finds a free thread. */
     private static final int PUBLISH_THREADS = 6;
 
-    private static final long CHECK_INTERVAL_MS = 1_000;
+    private static final int READS_WAITING_MAX = 100_000;
 
     private final DataDirectories disks;
+    private final FileSystem files;
+    private final BoundedThreadPool otherReads;
     private final Map<DataDirectory, Threads> threads = new LinkedHashMap<>();
 
     /** The threads of one data directory. */
     private record Threads(
-            LogWriter logs, BoundedThreadPool maintenance, BoundedThreadPool publishes, SlowDiskDetector slowWrites) {}
+            LogWriter logs,
+            BoundedThreadPool maintenance,
+            BoundedThreadPool publishes,
+            BoundedThreadPool reads,
+            DiskWatch watch) {}
 
     /** Creates the threads. Their names end with {@code suffix} and the directory's tag. */
-    DiskThreads(DataDirectories disks, String suffix, Clock clock) {
+    DiskThreads(DataDirectories disks, FileSystem files, Config config, String suffix, Clock clock) {
+        this.files = files;
+        this.otherReads = new BoundedThreadPool("replica-read-" + suffix, 1, READS_WAITING_MAX);
         this.disks = disks;
         for (DataDirectory directory : disks.usable()) {
             String name = suffix + "-" + directory.tag();
+            LogWriter logs = new LogWriter("replica-log-" + name);
             threads.put(
                     directory,
                     new Threads(
-                            new LogWriter("replica-log-" + name, clock),
+                            logs,
                             new BoundedThreadPool(
                                     "replica-maintenance-" + name, MAINTENANCE_THREADS, Integer.MAX_VALUE),
                             new BoundedThreadPool("replica-publish-" + name, PUBLISH_THREADS, Integer.MAX_VALUE),
-                            new SlowDiskDetector(directory)));
+                            new BoundedThreadPool(
+                                    "replica-read-" + name, config.get(ReplicaOptions.READ_THREADS), READS_WAITING_MAX),
+                            new DiskWatch(
+                                    directory,
+                                    disks,
+                                    files,
+                                    clock,
+                                    logs::executeSync,
+                                    config.get(ReplicaOptions.LOG_FSYNC))));
         }
     }
 
-    /** The executor for log writes on the path's disk. */
-    LogWriter logs(Path path) {
-        return of(path).logs();
+    /** Opens the log in a directory, with the threads of its disk. */
+    MutationLog openLog(Path directory) {
+        Threads of = of(directory);
+        return SegmentedMutationLog.open(
+                files,
+                directory,
+                LogOptions.DEFAULT,
+                of.watch().timing(of.logs()),
+                of.watch().timing(of.logs()::executeSync));
+    }
+
+    List<DiskWatch> watches() {
+        return threads.values().stream().map(Threads::watch).toList();
+    }
+
+    /** The executor for reads on the path's disk, or for requests that concern no disk. */
+    Executor reads(@Nullable Path path) {
+        return path == null ? otherReads : of(path).reads();
     }
 
     /** The executor for publishes on the path's disk. Writes wait for them, so they must not queue behind flushes. */
@@ -64,26 +100,11 @@ final class DiskThreads implements AutoCloseable {
         return Objects.requireNonNull(threads.get(disks.of(path)), "a usable data directory must have threads");
     }
 
-    /** Starts a periodic check that logs slow disk writes. */
-    void watch(EventLoop control) {
-        control.schedule(CHECK_INTERVAL_MS, () -> {
-            threads.values().forEach(each -> checkForSlowWrites(each, control.nowMs()));
-            watch(control);
-        });
-    }
-
-    private static void checkForSlowWrites(Threads of, long nowMs) {
-        String change = of.slowWrites().check(nowMs, of.logs().waitedMs());
-        if (change != null && of.slowWrites().isSlow()) {
-            LOG.warn("{}", change);
-        } else if (change != null) {
-            LOG.info("{}", change);
-        }
-    }
-
     /** Stops the threads after their queued tasks, or after a timeout. Close the replicas first. */
     @Override
     public void close() {
+        otherReads.close();
+        threads.values().forEach(each -> each.reads().close());
         threads.values().forEach(each -> each.publishes().close());
         threads.values().forEach(each -> each.maintenance().close());
         threads.values().forEach(each -> each.logs().close());

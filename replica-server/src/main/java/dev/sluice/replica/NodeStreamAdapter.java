@@ -7,12 +7,14 @@ import dev.sluice.replica.disk.DiskStatus;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.NodeStream;
 import dev.sluice.wire.WireGpid;
+import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.EpochOrder;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
@@ -25,6 +27,7 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     private final IntSupplier publishesMax;
     private volatile @Nullable Replicas replicas;
     private volatile @Nullable NodeStream stream;
+    private volatile @Nullable HealthMonitor health;
 
     NodeStreamAdapter(DataDirectories data, String rack, IntSupplier publishesMax) {
         this.data = data;
@@ -32,7 +35,8 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
         this.publishesMax = publishesMax;
     }
 
-    void connect(Replicas replicasOfNode, NodeStream streamOfNode) {
+    void connect(Replicas replicasOfNode, NodeStream streamOfNode, HealthMonitor healthOfNode) {
+        health = healthOfNode;
         replicas = replicasOfNode;
         stream = streamOfNode;
     }
@@ -95,6 +99,16 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
         if (down != null) {
             down.onListed(named);
         }
+    }
+
+    @Override
+    public void describeHealth(Beat beat) {
+        Objects.requireNonNull(health).describe(beat);
+    }
+
+    @Override
+    public void onBarred(List<String> paths) {
+        Objects.requireNonNull(health).onBarred(paths);
     }
 
     @Override

@@ -173,12 +173,12 @@ public final class ReplicaOptions {
     public static final Option<Integer> LOOPS = Options.integer("replication", "event_loops")
             .defaultValue(2)
             .range(1, 64)
-            .doc("Number of event loop threads, which own the state of the replicas.");
+            .doc("Number of event loop threads for each data directory. They own the state of its replicas.");
 
     public static final Option<Integer> READ_THREADS = Options.integer("replication", "read_threads")
             .defaultValue(4)
             .range(1, 256)
-            .doc("Number of threads that serve client reads.");
+            .doc("Number of threads that serve client reads, for each data directory.");
 
     public static final Option<Long> BLOCK_CACHE_BYTES = Options.bytes("pegasus.server", "rocksdb_block_cache_capacity")
             .defaultValue(0L)

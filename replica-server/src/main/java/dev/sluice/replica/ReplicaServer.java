@@ -56,8 +56,6 @@ import dev.sluice.replica.engine.EngineMemory;
 import dev.sluice.replica.engine.EngineOptions;
 import dev.sluice.replica.engine.RocksEngineFactory;
 import dev.sluice.replica.load.NodeLoads;
-import dev.sluice.replica.log.LogOptions;
-import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.MissingDisks;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
@@ -87,7 +85,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
-    private static final int READS_WAITING_MAX = 100_000;
+
     /** The departure has its own timeout; this one covers a stuck control loop. */
     private static final long LEAVE_MS_MAX = 2_000;
 
@@ -193,18 +191,17 @@ public final class ReplicaServer implements AutoCloseable {
                 throttle,
                 faults,
                 disks.usable().get(0).path().resolve("loads-at-work"))));
-        DiskThreads diskThreads = closeOnShutdown(new DiskThreads(disks, Integer.toString(address.port()), clock));
-        diskThreads.watch(control);
+        DiskThreads diskThreads =
+                closeOnShutdown(new DiskThreads(disks, files, config, Integer.toString(address.port()), clock));
+
         BoundedThreadPool compacting = closeOnShutdown(new BoundedThreadPool(
                 "replica-compact-" + address.port(), config.get(ReplicaOptions.COMPACTIONS_MAX), Integer.MAX_VALUE));
         BoundedThreadPool learning = closeOnShutdown(new BoundedThreadPool(
                 "replica-learn-" + address.port(), config.get(ReplicaOptions.LEARN_CONCURRENT_MAX), Integer.MAX_VALUE));
-        BoundedThreadPool reads = closeOnShutdown(new BoundedThreadPool(
-                "replica-read-" + address.port(), config.get(ReplicaOptions.READ_THREADS), READS_WAITING_MAX));
         ExecutorService saving = Executors.newCachedThreadPool(new LoadThreads("replica-save-" + address.port() + "-"));
         opened.push(saving::shutdownNow);
         List<ThreadEventLoop> loops = new ArrayList<>();
-        for (int i = 0; i < config.get(ReplicaOptions.LOOPS); i++) {
+        for (int i = 0; i < config.get(ReplicaOptions.LOOPS) * disks.usable().size(); i++) {
             loops.add(closeOnShutdown(new ThreadEventLoop("replica-loop-" + address.port() + "-" + i)));
         }
         RpcHandlers handlers = new RpcHandlers();
@@ -223,8 +220,8 @@ public final class ReplicaServer implements AutoCloseable {
                         loops,
                         rpc,
                         engines,
-                        directory -> SegmentedMutationLog.open(
-                                files, directory, LogOptions.DEFAULT, diskThreads.logs(directory)),
+                        diskThreads::openLog,
+                        diskThreads.watches(),
                         loads,
                         NodeCheckpoints.uploading(
                                 stores, throttle.budget(), clock, config.get(ReplicaOptions.CHECKPOINTS_MAX), saving),
@@ -233,7 +230,7 @@ public final class ReplicaServer implements AutoCloseable {
                         diskThreads::publishes,
                         compacting,
                         learning,
-                        reads,
+                        diskThreads::reads,
                         commands),
                 handlers);
         wired.replicas().openAll().join();
@@ -243,6 +240,7 @@ public final class ReplicaServer implements AutoCloseable {
         closeOnShutdown(metrics);
         ReplicaServerMetrics.register(
                 metrics, wired.replicas(), wired.agreedClock(), loads, throttle, disks, openFiles);
+        wired.health().registerMetrics(metrics);
         metrics.describeWith(new PegasusReplicaMetrics(wired.replicas(), disks, engines));
         Settings settings = new Settings(config);
         StandardCommands.register(commands, settings, metrics, clock);
@@ -270,6 +268,11 @@ public final class ReplicaServer implements AutoCloseable {
         disks.usable().forEach(disk -> AddressFile.write(disk.path(), own));
         OpenAccessWarning.warn(own.listenIp(), address, tls, access);
         stream = closeOnShutdown(wired.stream());
+        wired.health().onHung(partitions -> {
+            engines.setBlockedEngines(partitions.size());
+            learning.setSpareThreads(partitions.size());
+        });
+        wired.health().start();
         wired.stream().start();
         LOG.info(
                 "Replica server is listening on {}, incarnation {}, {} replicas on disk",

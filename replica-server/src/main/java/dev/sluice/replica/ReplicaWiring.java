@@ -2,6 +2,7 @@ package dev.sluice.replica;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Addresses;
@@ -20,6 +21,7 @@ import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.DiskWatch;
 import dev.sluice.replica.driver.GroupHandlers;
 import dev.sluice.replica.driver.PartitionSizeHandler;
 import dev.sluice.replica.driver.Replica;
@@ -61,10 +63,16 @@ import org.jspecify.annotations.Nullable;
  * @param lease the time until which the replicas may serve
  * @param agreedClock the wall clock checked against the meta leader's
  * @param stream the node stream; started by the caller once the replicas are open and the handlers are reachable
+ * @param health measures the disks and the process; started by the caller, like the stream
  * @param closeAllButStream closes everything except the stream
  */
 public record ReplicaWiring(
-        Replicas replicas, Lease lease, AgreedClock agreedClock, NodeStream stream, Runnable closeAllButStream)
+        Replicas replicas,
+        Lease lease,
+        AgreedClock agreedClock,
+        NodeStream stream,
+        HealthMonitor health,
+        Runnable closeAllButStream)
         implements AutoCloseable {
     private static final long HOUSEKEEPING_MS = 5_000;
     private static final long DISKS_MS = 1_000;
@@ -75,11 +83,13 @@ public record ReplicaWiring(
      * @param disks data directories of the node
      * @param control the node's event loop; each replica is confined to one of {@code loops}
      * @param logs opens the log in a directory
+     * @param watches one for each usable data directory; they time the writes of {@code logs}
      * @param throttle limits the resources of loads and learning; started here
      * @param maintenance returns the executor for blocking I/O on a path's disk; not shared between disks
      * @param publishes returns the executor that prepares and applies publishes on a path's disk
      * @param learning runs checkpoint downloads
-     * @param reads runs client reads; throws {@code RejectedExecutionException} when its queue is full
+     * @param reads returns the executor for reads on a path's disk, or for partitions without a replica; it throws {@code
+     *     RejectedExecutionException} when its queue is full
      * @param commands the node's remote commands, to which the replica and load commands are added
      */
     public record World(
@@ -93,6 +103,7 @@ public record ReplicaWiring(
             RpcClient rpc,
             EngineFactory engines,
             Function<Path, MutationLog> logs,
+            List<DiskWatch> watches,
             NodeLoads loads,
             NodeCheckpoints appCheckpoints,
             NodeThrottle throttle,
@@ -100,10 +111,11 @@ public record ReplicaWiring(
             Function<Path, Executor> publishes,
             Executor compacting,
             Executor learning,
-            Executor reads,
+            Function<@Nullable Path, Executor> reads,
             RemoteCommands commands) {
         public World {
             loops = List.copyOf(loops);
+            watches = List.copyOf(watches);
         }
     }
 
@@ -187,9 +199,21 @@ public record ReplicaWiring(
                 agreedClock,
                 node,
                 config.get(ReplicaOptions.REPORT_ALL_MS));
-        node.connect(replicas, stream);
+        HealthMonitor health = new HealthMonitor(world.control(), world.disks(), world.watches(), replicas);
+        health.onHung(partitions -> {
+            world.loads().onHung(partitions);
+            world.appCheckpoints()
+                    .slots()
+                    .reclaim(holder -> partitions.stream().anyMatch(gpid -> holder.equals(gpid.toString())));
+            learning.downloader().setSpareSlots(partitions.size());
+        });
+        node.connect(replicas, stream, health);
+        Function<Gpid, Executor> reads = gpid -> {
+            Replica replica = replicas.find(gpid);
+            return world.reads().apply(replica == null ? null : replica.path());
+        };
         GroupHandlers.register(
-                handlers, replicas, checkpointStore, world.loads().relayServer()::read, world.reads());
+                handlers, replicas, checkpointStore, world.loads().relayServer()::read, reads);
         AtomicBoolean deniesClients = new AtomicBoolean(config.get(ReplicaOptions.DENY_CLIENTS));
         config.onChange(ReplicaOptions.DENY_CLIENTS, deniesClients::set);
         ClientHandlers clients = ClientHandlers.register(
@@ -199,12 +223,12 @@ public record ReplicaWiring(
                 lease,
                 world.clock(),
                 world.self(),
-                world.reads(),
+                reads,
                 config.get(ReplicaOptions.WRITE_BYTES_MAX),
                 ReadLimits.of(config),
                 world.throttle().reads());
         readers.set(clients);
-        PartitionSizeHandler.register(handlers, replicas, world.clock(), world.reads());
+        PartitionSizeHandler.register(handlers, replicas, world.clock(), reads);
         DiskInfoHandler.register(handlers, replicas, world.disks());
         ReplicaInfoHandlers.register(handlers, replicas, world.disks());
         ReplicaInfoHandlers.registerMetaLeader(handlers, world.control(), stream::leader);
@@ -233,7 +257,8 @@ public record ReplicaWiring(
                 }
             });
         }
-        return new ReplicaWiring(replicas, lease, agreedClock, stream, () -> {
+        return new ReplicaWiring(replicas, lease, agreedClock, stream, health, () -> {
+            world.watches().forEach(DiskWatch::close);
             clients.close();
             mover.stop();
             replicas.close();

@@ -18,6 +18,9 @@ import java.util.TreeMap;
 public final class DiskSpaceReservations {
     private final String disk;
     private final FreeSpace free;
+    /** Held while the free space is read, which blocks on a hung disk. Event loops take only the lock of this object. */
+    private final Object claiming = new Object();
+
     private final Map<Path, Claim> claims = new TreeMap<>();
     private final Set<Cache> caches = new LinkedHashSet<>();
 
@@ -46,7 +49,9 @@ public final class DiskSpaceReservations {
      */
     public Claim reserve(Path holder, long bytes, long keepFreeBytes) throws IOException {
         evictCachesUntil(() -> bytes == 0 || free.usableBytes() - reservedByOthers(holder) - keepFreeBytes >= bytes);
-        return claim(holder, bytes, keepFreeBytes);
+        synchronized (claiming) {
+            return claim(holder, bytes, keepFreeBytes);
+        }
     }
 
     /** Dispensable files on this disk. */
@@ -101,15 +106,17 @@ public final class DiskSpaceReservations {
         return reservedBytes() - (own == null ? 0 : own.unwritten);
     }
 
-    private synchronized Claim claim(Path holder, long bytes, long keepFreeBytes) throws IOException {
+    private Claim claim(Path holder, long bytes, long keepFreeBytes) throws IOException {
         requireSize(bytes);
         // Release first: if restored claims overcommit the disk, the holder that asks last can still succeed.
-        claims.remove(holder);
+        synchronized (this) {
+            claims.remove(holder);
+        }
         if (bytes > 0) {
-            // Read under the lock: bytes that are written but still claimed may briefly count twice, but are never
+            // In this order: bytes that are written but still claimed may briefly count twice, but are never
             // missed.
-            long freeBytes = free.usableBytes();
             long reserved = reservedBytes();
+            long freeBytes = free.usableBytes();
             if (freeBytes - reserved - keepFreeBytes < bytes) {
                 throw new DiskFullException("needs " + bytes + " bytes, but disk " + disk + " has " + freeBytes
                         + " bytes free, of which " + reserved + " are reserved"
@@ -117,7 +124,9 @@ public final class DiskSpaceReservations {
             }
         }
         Claim claim = new Claim(holder, bytes);
-        claims.put(holder, claim);
+        synchronized (this) {
+            claims.put(holder, claim);
+        }
         return claim;
     }
 

@@ -2,6 +2,7 @@ package dev.sluice.dist.doctor;
 
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
+import dev.sluice.client.PlacementStatus;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
@@ -73,8 +74,11 @@ final class ClusterChecks {
                 findings.add(requestFailed(server.toString(), e, START_SERVER_ADVICE));
             }
         }
+        boolean hasFaults = false;
         try {
-            findings.addAll(PlacementChecks.of(admin.placement()));
+            PlacementStatus placement = admin.placement();
+            hasFaults = !placement.faults().isEmpty();
+            findings.addAll(PlacementChecks.of(placement));
         } catch (ClientException e) {
             // An earlier release has neither racks nor drains.
             if (e.error() != ErrorCode.ERR_HANDLER_NOT_FOUND) {
@@ -92,7 +96,7 @@ final class ClusterChecks {
             findings.add(
                     app.isRestoreFailed()
                             ? failedRestore(app.getAppName())
-                            : app(app.getAppName(), AppHealth.of(admin.queryConfig(app.getAppName()))));
+                            : app(app.getAppName(), AppHealth.of(admin.queryConfig(app.getAppName())), hasFaults));
             if (app.isPartlyLoaded()) {
                 findings.add(Finding.problem(
                         "app " + app.getAppName(),
@@ -216,7 +220,7 @@ final class ClusterChecks {
                         + "' in the shell shows the cause: fix it and run restore_app again, or drop the app");
     }
 
-    static Finding app(String name, AppHealth health) {
+    static Finding app(String name, AppHealth health, boolean hasFaults) {
         String about = "app " + name;
         if (health.unhealthy() == 0) {
             return Finding.fine(about, "all " + health.fullyHealthy() + " partitions have all their replicas");
@@ -225,7 +229,8 @@ final class ClusterChecks {
                 about,
                 health.unhealthy() + " partitions lack replicas; " + health.writeUnhealthy()
                         + " of them may refuse writes, " + health.readUnhealthy() + " cannot be read",
-                "start the stopped servers, or wait until their replicas are reassigned: 'app " + name
+                (hasFaults ? "repair the disks and servers named above" : "start the stopped servers")
+                        + ", or wait until their replicas are reassigned: 'app " + name
                         + " -d' in the shell shows the affected partitions");
     }
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Checks the racks of the replica servers, the spread of partitions over them, and drains. */
+/** Checks the racks of the replica servers, the spread of partitions over them, drains, and sick disks and servers. */
 final class PlacementChecks {
     private static final int SERVERS_LISTED_MAX = 5;
 
@@ -19,6 +19,7 @@ final class PlacementChecks {
         if (placement.hasRacks()) {
             findings.addAll(racks(placement));
         }
+        placement.faults().forEach(fault -> findings.add(fault(fault)));
         placement.drains().forEach((server, drain) -> findings.add(drain("drain of " + server, drain)));
         return findings;
     }
@@ -55,6 +56,21 @@ final class PlacementChecks {
                                     .collect(Collectors.joining(", "))));
         }
         return findings;
+    }
+
+    private static Finding fault(PlacementStatus.Fault fault) {
+        String about = (fault.server() + " " + fault.directory()).strip();
+        String fact = fault.condition() + ": " + fault.description();
+        if (fault.condition().equals("recovering")) {
+            return Finding.warning(about, fact, "wait, and look for the cause in that server's log");
+        }
+        return Finding.problem(
+                about,
+                fact,
+                (fault.directory().isEmpty()
+                                ? "check the server's CPU limit, swapping and garbage collection"
+                                : "check the disk ('dmesg', 'iostat -x') and repair or replace it")
+                        + ", or run 'drain_node " + fault.server() + "' in the shell");
     }
 
     private static Finding drain(String about, PlacementStatus.Drain drain) {

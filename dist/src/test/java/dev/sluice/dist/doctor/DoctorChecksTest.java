@@ -204,9 +204,9 @@ class DoctorChecksTest {
 
     @Test
     void reportsUnderReplicatedPartitions() {
-        assertThat(ClusterChecks.app("users", new AppHealth(8, 0, 0, 0)).isFine())
+        assertThat(ClusterChecks.app("users", new AppHealth(8, 0, 0, 0), false).isFine())
                 .isTrue();
-        assertThat(ClusterChecks.app("users", new AppHealth(5, 3, 2, 1)).fact())
+        assertThat(ClusterChecks.app("users", new AppHealth(5, 3, 2, 1), false).fact())
                 .isEqualTo("3 partitions lack replicas; 2 of them may refuse writes, 1 cannot be read");
     }
 

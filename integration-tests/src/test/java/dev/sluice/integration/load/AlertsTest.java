@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -106,6 +107,7 @@ class AlertsTest {
                 healthy,
                 healthy.withFreeSpace(0.16)
                         .with("replicas_max", limit -> 2)
+                        .with("disk_write_latency_seconds", seconds -> 0.09)
                         .with("node_clock_offset_ms", ms -> -4_900)
                         .with("checkpoint_age_seconds", age -> age + 25 * HOUR)
                         .with("data_age_seconds", age -> age + 25 * HOUR)
@@ -113,6 +115,25 @@ class AlertsTest {
                         .with("meta_restart_ms", ms -> 59_000));
         promtool.expect("full disk", healthy, healthy.withFreeSpace(0.14), "SluiceDiskNearlyFull");
         promtool.expect("disk with I/O errors", healthy, healthy.with("disk_failed", failed -> 1), "SluiceDiskGone");
+        promtool.expect(
+                "slow disks",
+                healthy,
+                healthy.with("disk_write_latency_seconds", seconds -> 0.11),
+                "SluiceDiskWritesSlow");
+        // The series exists only during a fault. SickServersTest checks that a real leader exports it.
+        for (String condition : List.of("hung", "recovering")) {
+            Map<String, Double> samples = new TreeMap<>(healthy.samples());
+            samples.put(
+                    "sick_storage{job=\"sluice\",instance=\"" + cluster.metaServer() + "\",condition=\"" + condition
+                            + "\",directory=\"/data\",node=\"10.0.0.1:34801\"}",
+                    1.0);
+            Scrape sick = new Scrape(samples, healthy.atMs());
+            promtool.expect(
+                    condition + " disk",
+                    sick,
+                    sick,
+                    condition.equals("hung") ? new String[] {"SluiceStorageSick"} : new String[0]);
+        }
         promtool.expect("low file limit", healthy, healthy.with("replicas_max", limit -> 1), "SluiceServerFull");
         promtool.expect("slow clock", healthy, healthy.with("node_clock_offset_ms", ms -> -5_100), "SluiceClockOffset");
         promtool.expect(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Any number of processes may be killed. Their written data survives.
  *   <li>A machine may lose power and its unsynced data. Without log fsync this hits one machine at a time, while the others are
  *       connected, until it has restarted and given up its replicas. With log fsync all machines may lose power at once.
- *   <li>Disks fail one at a time, but may all be full at once.
+ *   <li>Disks fail or stall one at a time, but may all be full at once.
  *   <li>A machine may lose its disk while every partition has all its members, and return under a new address.
  *   <li>The files of one replica server at a time may be corrupted, while any processes crash ({@link StorageFaults}).
  *   <li>One server's wall clock may be wrong by seconds or by months.
@@ -64,6 +64,26 @@ final class Faults {
                     world.logEvent("the disks have room again");
                     full.forEach(node -> node.machine().repairDisk());
                 });
+            });
+        }
+    }
+
+    /** In some runs, a disk hangs or is slow, at the longest until everything heals. */
+    void stallDisk() {
+        ForkableRandom ofDisks = cluster.random().fork("stalled disks");
+        if (cluster.bugInjection().equals(BugInjection.NONE) && ofDisks.oneIn(4)) {
+            later(ofDisks.between(100, 3_000), () -> {
+                Machine machine = cluster.nodes()
+                        .get(ofDisks.nextInt(cluster.nodes().size()))
+                        .machine();
+                count("fault: disk stalls");
+                world.logEvent("the disk of " + machine + " stalls");
+                if (ofDisks.oneIn(3)) {
+                    machine.speed().slowDown(ofDisks.between(50, 1_000));
+                } else {
+                    machine.speed().hang(ofDisks.nextBoolean());
+                }
+                later(ofDisks.between(500, 6_000), machine.speed()::recover);
             });
         }
     }
@@ -198,6 +218,7 @@ final class Faults {
         for (SimulatedNode node : cluster.nodes()) {
             killIfStillStopping(node);
             node.machine().repairDisk();
+            node.machine().speed().recover();
             resume(node.machine());
             if (!node.machine().isAlive()) {
                 node.start();

@@ -21,6 +21,7 @@ final class Machine {
     private final ForkableRandom chance;
     private final CrashableFileSystem disk = new CrashableFileSystem();
     private final ClockOfMachine clock;
+    private final DiskSpeed speed;
     private @Nullable SimulatedProcess process;
     private long failsUntilMs = -1;
     private long wallErrorMs;
@@ -35,12 +36,17 @@ final class Machine {
         this.name = name;
         this.chance = chance;
         this.clock = clock;
+        this.speed = new DiskSpeed(world);
         disk.setFault(this::beforeOperation);
     }
 
     /** The disk, for the process that runs now. */
     CrashableFileSystem disk() {
         return disk;
+    }
+
+    DiskSpeed speed() {
+        return speed;
     }
 
     SimulatedProcess boot(Runnable whenKilledByItself) {

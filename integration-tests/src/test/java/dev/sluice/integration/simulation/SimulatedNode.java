@@ -8,6 +8,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.fault.FaultPoints;
+import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.ServerIdentity;
@@ -17,6 +18,7 @@ import dev.sluice.replica.ReplicaWiring;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.DiskWatch;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.load.NodeLoads;
@@ -177,8 +179,14 @@ final class SimulatedNode {
                         address,
                         process,
                         () -> new ServerIdentity(begun.clusterId(), address, begun.incarnation(), begun.format()));
-        Executor logWriter = process.thread(chance, 2);
-        Executor maintenance = process.pool(chance, 8);
+        DiskSpeed speed = machine.speed();
+        // The probe has its own files, so that it uses up none of the faults that are counted in disk operations.
+        CrashableFileSystem probed = new CrashableFileSystem();
+        probed.createDirectories(DATA.get(0).path());
+        DiskWatch watch = new DiskWatch(DATA.get(0), disks, probed, process, speed.before(process), false);
+        Executor logWriter = watch.timing(speed.before(process.thread(chance, 2)));
+        Executor maintenance = speed.before(process.pool(chance, 8));
+        Executor reads = process.pool(chance, 3);
         NodeThrottle throttle = new NodeThrottle(cluster.replicaConfig(), process);
         NodeLoads loads = new NodeLoads(
                 new NodeLoads.World(
@@ -195,7 +203,7 @@ final class SimulatedNode {
                         FaultPoints.none(),
                         DATA.get(0).path().resolve("loads-at-work")),
                 DOWNLOADS,
-                process.pool(chance, 30),
+                speed.before(process.pool(chance, 30)),
                 process.thread(chance, 10),
                 Runnable::run);
         RpcHandlers handlers = new RpcHandlers();
@@ -209,7 +217,7 @@ final class SimulatedNode {
                         disks,
                         process,
                         process.loop(),
-                        List.of(process.loop(), process.loop()),
+                        List.of(process.loop(speed), process.loop(speed)),
                         rpc,
                         new ObservedEngines(cluster.enginesOf(this, newEngines()), invariants),
                         directory -> SegmentedMutationLog.open(
@@ -217,6 +225,7 @@ final class SimulatedNode {
                                 directory,
                                 LogOptions.DEFAULT.withSegmentBytesMax(SEGMENT_BYTES),
                                 logWriter),
+                        List.of(watch),
                         loads,
                         new NodeCheckpoints(
                                 cluster.checkpointStores().of(address),
@@ -230,8 +239,8 @@ final class SimulatedNode {
                         path -> maintenance,
                         path -> maintenance,
                         process.pool(chance, 200),
-                        process.pool(chance, 5),
-                        process.pool(chance, 3),
+                        speed.before(process.pool(chance, 5)),
+                        path -> reads,
                         commands()),
                 handlers);
         wired = wiring;
@@ -243,6 +252,10 @@ final class SimulatedNode {
                     }
                     ready = true;
                     cluster.network().bind(address, cluster.handlersOf(this, handlers), process);
+                    // The seeds that reveal an injected bug were chosen without the monitor's timer.
+                    if (cluster.bugInjection().equals(BugInjection.NONE)) {
+                        wiring.health().start();
+                    }
                     wiring.stream().start();
                 }));
     }

@@ -125,7 +125,12 @@ final class SimulatedProcess implements Executor, Clock {
     }
 
     EventLoop loop() {
-        return new Loop();
+        return new Loop(null);
+    }
+
+    /** Returns a loop that the disk can block. */
+    EventLoop loop(DiskSpeed disk) {
+        return new Loop(disk);
     }
 
     @Override
@@ -150,7 +155,12 @@ final class SimulatedProcess implements Executor, Clock {
 
     /** A simulated single-threaded event loop. */
     private final class Loop implements EventLoop {
+        private final @Nullable DiskSpeed disk;
         private boolean running;
+
+        private Loop(@Nullable DiskSpeed disk) {
+            this.disk = disk;
+        }
 
         @Override
         public void execute(Runnable task) {
@@ -178,6 +188,10 @@ final class SimulatedProcess implements Executor, Clock {
             @Override
             public void run() {
                 if (cancelled) {
+                    return;
+                }
+                if (disk != null && disk.blocksLoops()) {
+                    disk.runAfterHang(new Arrival(this));
                     return;
                 }
                 boolean before = running;

@@ -89,6 +89,7 @@ final class Simulation {
         faults.start();
         faults.fillDisks();
         faults.loseDisk();
+        faults.stallDisk();
         faults.breakCheckpoints();
         faults.replaceMetaServers();
         faults.stopGracefully();
@@ -110,6 +111,18 @@ final class Simulation {
         cluster.journals().depose();
         cluster.world().runUntil(cluster.world().nowMs() + FULL_MS);
         return end(HEAL_MS_MAX);
+    }
+
+    /** Runs the script while clients write and loads run, and then the final checks. The script must end its faults. */
+    void runScript(boolean withLoads, Runnable script) {
+        if (withLoads) {
+            begin();
+        } else {
+            administrator.createApp(APP, PARTITIONS, Map.of());
+            awaitHealthy(READY_MS_MAX);
+        }
+        script.run();
+        end(HEAL_MS_MAX);
     }
 
     /** Runs with one fault: all disks become full at a random moment. Throws if reads are ever unavailable. */

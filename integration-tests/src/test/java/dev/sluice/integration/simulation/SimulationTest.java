@@ -123,6 +123,7 @@ final class SimulationTest {
             "fault: kill between two steps",
             "fault: disk fails",
             "fault: disk error",
+            "fault: disk stalls",
             "fault: wrong clock",
             "fault: storage",
             "suspensions",

@@ -23,6 +23,7 @@ import dev.sluice.wire.admin.CheckStopResponse;
 import dev.sluice.wire.admin.DrainNodeRequest;
 import dev.sluice.wire.admin.DrainNodeResponse;
 import dev.sluice.wire.admin.NodeDrain;
+import dev.sluice.wire.admin.NodeFault;
 import dev.sluice.wire.admin.NodePlacement;
 import dev.sluice.wire.admin.QueryPlacementResponse;
 import java.util.ArrayList;
@@ -114,6 +115,14 @@ public final class PlacementHandlers {
         List<Partition> misplaced = MisplacedPartitions.of(state, view);
         return placementReply(ErrorCode.ERR_OK)
                 .setNodes(nodes)
+                .setFaults(view.nodes().values().stream()
+                        .flatMap(node -> node.health().sicknesses().stream())
+                        .map(sickness -> new NodeFault(
+                                sickness.node().toString(),
+                                sickness.directory(),
+                                sickness.condition().word(),
+                                sickness.evidence()))
+                        .toList())
                 .setMisplacedCount(misplaced.size())
                 .setMisplaced(misplaced.stream()
                         .limit(PARTITIONS_DESCRIBED_MAX)

@@ -30,6 +30,11 @@ public record ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
         return view != null && view.hasLeft();
     }
 
+    public NodeHealth health(HostPort node) {
+        NodeView view = nodes.get(node);
+        return view == null ? NodeHealth.FINE : view.health();
+    }
+
     /** The nodes that can be assigned replicas. */
     public List<HostPort> liveNodes() {
         return nodes.keySet().stream().filter(this::isLive).toList();

@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  *       confirmed that it stopped serving.
  * </ol>
  *
+ * <p>{@link SickMembers} count as missing, so that they are replaced. A sick primary hands over, and a sick secondary leaves.
+ *
  * <p>A silent or arriving member blocks every decision that depends on it. {@link NodeRestartPlanner} handles arriving members, and an {@link
  * PrimaryElection} resumes a suspended partition. A member that has announced its departure counts as dead at once if enough others remain.
  */
@@ -50,14 +52,16 @@ public final class Guardian {
     private final long replaceDelayMs;
     private final LearnerAdmission admission;
     private final RemovalGuard guard;
+    private final int minReplicaCount;
 
     /** Creates a guardian that waits {@code replaceDelayMs} for a removed member to return before replacing it. */
     public Guardian(long replaceDelayMs, LearnerAdmission admission) {
-        this(replaceDelayMs, admission, RemovalGuard.NONE);
+        this(replaceDelayMs, admission, RemovalGuard.NONE, STAYING_MEMBERS_MIN);
     }
 
-    public Guardian(long replaceDelayMs, LearnerAdmission admission, RemovalGuard guard) {
+    public Guardian(long replaceDelayMs, LearnerAdmission admission, RemovalGuard guard, int minReplicaCount) {
         this.guard = guard;
+        this.minReplicaCount = minReplicaCount;
         this.replaceDelayMs = replaceDelayMs;
         this.admission = admission;
     }
@@ -100,6 +104,7 @@ public final class Guardian {
         private final Map<Gpid, String> movesEnded = new LinkedHashMap<>();
         private final Map<Gpid, String> waiting = new LinkedHashMap<>();
         private final Map<Gpid, Map<HostPort, Long>> keptUntilMs = new LinkedHashMap<>();
+        private final Map<Gpid, SickMembers> sickMembers = new HashMap<>();
         private long againAtMs = Long.MAX_VALUE;
         private final Map<Integer, List<Partition>> unconfigured = new TreeMap<>();
         private @Nullable Topology topology;
@@ -158,7 +163,9 @@ public final class Guardian {
                 return false;
             }
             for (HostPort member : members) {
-                if (!view.isLive(member) || isFailed(member, partition)) {
+                if (!view.isLive(member)
+                        || isFailed(member, partition)
+                        || view.health(member).isBarred(partition.gpid())) {
                     return false;
                 }
             }
@@ -211,6 +218,9 @@ public final class Guardian {
                 configurations.add(partition.configuration().without(leaving));
                 return;
             }
+            if (replacesSickPrimary(partition, reported)) {
+                return;
+            }
             MoveStep stride = move == null
                     ? null
                     : MoveStep.of(
@@ -222,12 +232,12 @@ public final class Guardian {
                             wishes.asked().getOrDefault(partition.gpid(), 0L),
                             app.maxReplicaCount());
             HostPort extra = move != null && stride != null && stride.kind() == MoveStep.Kind.LEARN ? move.add() : null;
-            int missing =
-                    app.maxReplicaCount() - partition.configuration().members().size();
+            int missing = missing(app, partition);
             Optional<HostPort> joining = learners.stream()
                     .filter(node -> (missing > 0 || node.equals(extra))
                             && view.isLive(node)
                             && !state.isDraining(node)
+                            && sick(partition).admits(node)
                             && !partition.configuration().hasMember(node)
                             && reported.map(replica ->
                                             replica.caughtUpLearners().get(node))
@@ -248,6 +258,54 @@ public final class Guardian {
             if (move != null && stride != null) {
                 advance(partition, move, stride);
             }
+        }
+
+        private SickMembers sick(Partition partition) {
+            return sickMembers.computeIfAbsent(
+                    partition.gpid(),
+                    gpid -> new SickMembers(
+                            partition, view, state.requireApp(gpid.appId()).maxReplicaCount(), minReplicaCount));
+        }
+
+        private int missing(App app, Partition partition) {
+            return app.maxReplicaCount()
+                    - partition.configuration().members().size()
+                    + sick(partition).count();
+        }
+
+        /** Asks a sick primary to hand over, and switches once it has confirmed. Returns false if the primary stays. */
+        private boolean replacesSickPrimary(Partition partition, Optional<ReplicaView> reported) {
+            Configuration now = partition.configuration();
+            HostPort primary = now.members().get(0);
+            SickMembers sick = sick(partition);
+            // A slow primary confirms only after its writes are committed, and would refuse reads while a member is
+            // silent.
+            if (!sick.contains(primary)
+                    || !(sick.isHung(primary) || now.members().stream().allMatch(view::isLive))) {
+                return false;
+            }
+            HostPort successor = partition.secondaries().stream()
+                    .filter(node -> view.isLive(node) && sick.canReplace(node, primary))
+                    .max(placement().byPrimaries(partition.gpid()).reversed())
+                    .orElse(null);
+            if (successor == null) {
+                return false;
+            }
+            long asked = wishes.asked().getOrDefault(partition.gpid(), 0L);
+            if (asked == 0
+                    || reported.filter(replica -> replica.handedOver() == asked).isEmpty()) {
+                handingOver.add(partition.gpid());
+                return true;
+            }
+            placement().removePrimary(partition.gpid(), primary);
+            placement().addPrimary(partition.gpid(), successor);
+            // Hung members would block the successor's first commit, and with it all reads.
+            configurations.add(now.next(
+                    successor,
+                    now.members().stream()
+                            .filter(node -> !node.equals(successor) && !sick.isHung(node))
+                            .toList()));
+            return true;
         }
 
         private void advance(Partition partition, Move move, MoveStep stride) {
@@ -278,12 +336,18 @@ public final class Guardian {
 
         private List<HostPort> secondariesToRemove(
                 App app, Partition partition, Optional<ReplicaView> reported, @Nullable Move move) {
+            SickMembers sick = sick(partition);
             List<HostPort> leaving = new ArrayList<>();
             for (HostPort node : partition.secondaries()) {
                 if (isGone(node, partition)
                         || isFailed(node, partition)
-                        || reported.map(replica -> replica.unreachable().contains(node))
+                        || reported.map(replica -> replica.unreachable().contains(node) && !sick.excuses(node))
                                 .orElse(false)) {
+                    leaving.add(node);
+                }
+            }
+            for (HostPort node : partition.secondaries()) {
+                if (sick.contains(node) && !leaving.contains(node) && mayLeave(node, partition, leaving)) {
                     leaving.add(node);
                 }
             }
@@ -296,7 +360,9 @@ public final class Guardian {
             // A draining primary is the one to leave, after a handover.
             boolean awaitsHandover =
                     staying.stream().filter(state::isDraining).toList().equals(staying.subList(0, 1));
-            int allowed = app.maxReplicaCount() + (isMoving || awaitsHandover ? 1 : 0);
+            int allowed = app.maxReplicaCount()
+                    + (isMoving || awaitsHandover ? 1 : 0)
+                    + (int) staying.stream().filter(sick::contains).count();
             List<HostPort> withSurplus = new ArrayList<>(leaving);
             // Removing a member that the move needs would make the move add it again.
             List<HostPort> candidates = new ArrayList<>(staying.subList(1, staying.size()));
@@ -314,10 +380,20 @@ public final class Guardian {
                     : withSurplus;
         }
 
+        private boolean mayLeave(HostPort sickNode, Partition partition, List<HostPort> leaving) {
+            SickMembers sick = sick(partition);
+            long others = partition.configuration().members().stream()
+                    .filter(node -> view.isLive(node) && !sick.contains(node) && !leaving.contains(node))
+                    .count();
+            return sick.mayLeave(sickNode, (int) others)
+                    && (sick.isHung(sickNode)
+                            || guard.findObstacle(state, partition, List.of(sickNode))
+                                    .isEmpty());
+        }
+
         /** Chooses the learners. {@code extra}, the target of a move, learns even if no member is missing. */
         private void learnersWanted(App app, Partition partition, List<HostPort> before, @Nullable HostPort extra) {
-            int missing =
-                    app.maxReplicaCount() - partition.configuration().members().size();
+            int missing = missing(app, partition);
             List<HostPort> wanted = new ArrayList<>();
             if (extra != null && !isUnresponsiveLearner(extra, partition)) {
                 wanted.add(extra);
@@ -353,7 +429,8 @@ public final class Guardian {
             Gpid gpid = partition.gpid();
             List<HostPort> taken = new ArrayList<>(partition.configuration().members());
             taken.addAll(wanted);
-            Predicate<Topology.Server> responds = server -> !isUnresponsiveLearner(server.address(), partition);
+            Predicate<Topology.Server> responds = server -> !isUnresponsiveLearner(server.address(), partition)
+                    && sick(partition).admits(server.address());
             List<HostPort> holders = new ArrayList<>();
             for (Topology.Server server : topology().eligible()) {
                 ReplicaView replica = server.view().replicas().get(gpid);
@@ -414,6 +491,7 @@ public final class Guardian {
             NodeLiveness standing = view.liveness(node);
             return (standing == NodeLiveness.LIVE || standing == NodeLiveness.SILENT)
                     && !view.hasLeft(node)
+                    && sick(partition).admits(node)
                     && !state.isDraining(node)
                     && !partition.configuration().hasMember(node)
                     && !isUnresponsiveLearner(node, partition);

@@ -47,12 +47,16 @@ record MoveStep(Kind kind, String why) {
             if (state.isDraining(add)) {
                 return failed(add + " is draining");
             }
+            if (view.health(add).isBarred(partition.gpid())) {
+                return failed(add + " is slow, hung or recovering");
+            }
             return view.isLive(add) ? of(Kind.LEARN) : failed(add + " is not alive");
         }
         HostPort primary = move.primary();
         if (primary != null && !now.isPrimary(primary)) {
             boolean fit = now.hasMember(primary)
                     && view.isLive(primary)
+                    && !view.health(primary).isBarred(partition.gpid())
                     && view.findReplica(primary, partition.gpid())
                             .filter(ReplicaView::isFailed)
                             .isEmpty();

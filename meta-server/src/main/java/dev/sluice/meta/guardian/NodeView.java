@@ -18,7 +18,19 @@ public record NodeView(
         Map<Gpid, ReplicaView> replicas,
         boolean hasLeft,
         String rack,
-        NodeCapacity capacity) {
+        NodeCapacity capacity,
+        NodeHealth health) {
+    /** Creates the view of a healthy node. */
+    public NodeView(
+            NodeLiveness standing,
+            long incarnation,
+            Map<Gpid, ReplicaView> replicas,
+            boolean hasLeft,
+            String rack,
+            NodeCapacity capacity) {
+        this(standing, incarnation, replicas, hasLeft, rack, capacity, NodeHealth.FINE);
+    }
+
     /** Creates the view of a node without a rack that has not announced its departure. */
     public NodeView(NodeLiveness standing, long incarnation, Map<Gpid, ReplicaView> replicas) {
         this(standing, incarnation, replicas, false, "", NodeCapacity.UNLIMITED);

@@ -81,6 +81,7 @@ public record StopCheck(MetaState state, ClusterView view, int minReplicaCount, 
                 .isPresent();
         return view.isLive(member)
                 && !isUnreachable
+                && !view.health(member).isHung(partition.gpid())
                 && view.findReplica(member, partition.gpid())
                         .filter(replica -> replica.ballot().equals(partition.ballot()))
                         .map(ReplicaView::role)

@@ -217,6 +217,11 @@ public final class GuardianDriver implements StateListener, ReportListener {
         }
     }
 
+    @Override
+    public void onHealthChanged() {
+        scheduleCheckOfAll();
+    }
+
     private void scheduleCheckOfAll() {
         leader.state().partitions().forEach(partition -> due.add(partition.gpid()));
         schedulePlan();

@@ -13,6 +13,7 @@ import dev.sluice.meta.guardian.NodeCapacity;
 import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
+import dev.sluice.meta.guardian.Sickness;
 import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
@@ -64,6 +65,7 @@ public final class NodeRegistry implements StateListener {
     private final Map<HostPort, NodeSession> sessions = new TreeMap<>();
     private final NodeFailureDetector livenessByNode;
     private final List<ReportListener> listeners = new ArrayList<>();
+    private volatile NodeHealthTracker health = new NodeHealthTracker(0);
     private long term;
     private long nextListingMs;
     private EventLoop.@Nullable Timer ticking;
@@ -90,6 +92,7 @@ public final class NodeRegistry implements StateListener {
     private void onLivenessChanged(HostPort node) {
         if (livenessByNode.statuses().get(node) == NodeLiveness.DEAD) {
             leader.clock().remove(node);
+            health.onDead(node);
         } else {
             leader.clock().expect(node);
         }
@@ -123,7 +126,11 @@ public final class NodeRegistry implements StateListener {
                         session.replicas,
                         session.hasLeft,
                         session.rack,
-                        session.capacity)));
+                        // Like a full server, a barred one is the last resort for new replicas.
+                        health.of(address).isWhollyBarred()
+                                ? new NodeCapacity(false, session.capacity.freeSlots())
+                                : session.capacity,
+                        health.of(address))));
         return new ClusterView(loop.wallMs(), nodes);
     }
 
@@ -142,6 +149,11 @@ public final class NodeRegistry implements StateListener {
     /** Thread-safe. */
     public boolean isDraining(HostPort node) {
         return leader.state().isDraining(node);
+    }
+
+    /** The disks and servers that are not healthy; empty on a follower. Thread-safe. */
+    public List<Sickness> sicknesses() {
+        return health.sicknesses();
     }
 
     /** The number of members that a write needs. */
@@ -228,6 +240,7 @@ public final class NodeRegistry implements StateListener {
         }
         sessions.values().forEach(NodeSession::disconnect);
         sessions.clear();
+        health = new NodeHealthTracker(loop.nowMs());
         livenessByNode.clear();
         leader.clock().clear();
         directives.onLeadershipLost();
@@ -262,6 +275,7 @@ public final class NodeRegistry implements StateListener {
             session.disconnect();
         }
         livenessByNode.forget(node);
+        health.forget(node);
         leader.clock().remove(node);
     }
 
@@ -285,6 +299,9 @@ public final class NodeRegistry implements StateListener {
         }
         long nowMs = loop.nowMs();
         livenessByNode.updateAll(sessions.values(), leader.state());
+        if (health.judge(nowMs)) {
+            listeners.forEach(ReportListener::onHealthChanged);
+        }
         if (nowMs >= nextListingMs) {
             nextListingMs = nowMs
                     + ScanInterval.pauseMs(
@@ -381,6 +398,7 @@ public final class NodeRegistry implements StateListener {
             return;
         }
         session.lastHeardMs = loop.nowMs();
+        health.onHeartbeat(session.address, beat, loop.nowMs());
         ClusterClock clock = leader.clock();
         clock.onHeartbeat(
                 session.address, beat.isSetWallMs() ? OptionalLong.of(beat.getWallMs()) : OptionalLong.empty());
@@ -389,6 +407,7 @@ public final class NodeRegistry implements StateListener {
             frame.setBeat(new BeatReply(beat.getSequence(), term)
                     .setFormat(leader.state().format())
                     .setWallMs(loop.wallMs())
+                    .setBarred(health.of(session.address).barred())
                     .setLeaderClockConfirmed(clock.agreedMs().isPresent())
                     .setNodeClockConfirmed(clock.isConfirmed(session.address))
                     .setReportPause(

@@ -21,4 +21,7 @@ public interface ReportListener {
     default void onHelloWithoutCluster(HostPort node, NodeHello hello) {}
 
     default void onLivenessChanged(HostPort node) {}
+
+    /** Called when a disk or server has become sick, or has recovered. */
+    default void onHealthChanged() {}
 }

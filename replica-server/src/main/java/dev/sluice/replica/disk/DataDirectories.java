@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ public final class DataDirectories {
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
+    private volatile Set<DataDirectory> avoided = Set.of();
     private volatile DiskCheck sameDisk = directory -> {};
 
     /** Throws if a directory no longer leads to its disk. */
@@ -176,12 +178,22 @@ public final class DataDirectories {
         }
         return usable.stream()
                 .filter(directory -> refusal(directory) == null)
-                .min(Comparator.comparingLong(replicasOfApp)
+                .min(Comparator.comparing(this::isAvoided)
+                        .thenComparingLong(replicasOfApp)
                         .thenComparingLong(replicas)
                         .thenComparing(
                                 Comparator.comparingLong(this::availableBytes).reversed()))
                 .orElseThrow(() -> new IOException("no data directory can accept a new replica: "
                         + usable.stream().map(this::refusal).toList()));
+    }
+
+    /** Sets the directories that are slow or hung. They get a new replica only if no other directory accepts it. */
+    public void avoid(Set<DataDirectory> directories) {
+        avoided = Set.copyOf(directories);
+    }
+
+    public boolean isAvoided(DataDirectory directory) {
+        return avoided.contains(directory);
     }
 
     /** True if no directory accepts a new replica. */

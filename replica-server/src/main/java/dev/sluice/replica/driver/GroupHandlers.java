@@ -2,6 +2,7 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
@@ -44,7 +45,7 @@ public final class GroupHandlers {
             ReplicaLookup replicas,
             LearnerCheckpointStore checkpointStore,
             Function<LoadPartRequest, LoadPartReply> parts,
-            Executor reads) {
+            Function<Gpid, Executor> reads) {
         handlers.on(
                 InternalRpcs.PREPARE,
                 Access.SERVERS,
@@ -86,28 +87,30 @@ public final class GroupHandlers {
         handlers.on(
                 InternalRpcs.LEARN_FILE,
                 Access.SERVERS,
-                (caller, header, request, responder) -> reads.execute(
-                        Replies.guarded(responder, () -> responder.reply(checkpointStore.read(request)))));
+                (caller, header, request, responder) -> reads.apply(Wire.gpid(request.getGpid()))
+                        .execute(Replies.guarded(responder, () -> responder.reply(checkpointStore.read(request)))));
         handlers.on(
                 InternalRpcs.EPOCH_ROWS,
                 Access.SERVERS,
-                (caller, header, request, responder) -> reads.execute(Replies.guarded(responder, () -> {
-                    Replica replica = replicas.find(Wire.gpid(request.getGpid()));
-                    responder.reply(EpochRows.answer(
-                            replica == null ? null : replica.epochs().find(request.getEpoch()), request));
-                })));
+                (caller, header, request, responder) -> reads.apply(Wire.gpid(request.getGpid()))
+                        .execute(Replies.guarded(responder, () -> {
+                            Replica replica = replicas.find(Wire.gpid(request.getGpid()));
+                            responder.reply(EpochRows.answer(
+                                    replica == null ? null : replica.epochs().find(request.getEpoch()), request));
+                        })));
         handlers.on(
                 InternalRpcs.LOAD_PART,
                 Access.SERVERS,
-                (caller, header, request, responder) ->
-                        reads.execute(Replies.guarded(responder, () -> responder.reply(parts.apply(request)))));
+                (caller, header, request, responder) -> reads.apply(Wire.gpid(request.getGpid()))
+                        .execute(Replies.guarded(responder, () -> responder.reply(parts.apply(request)))));
         handlers.on(
                 InternalRpcs.LEARN_END,
                 Access.SERVERS,
-                (caller, header, request, responder) -> reads.execute(Replies.guarded(responder, () -> {
-                    checkpointStore.release(request.getCheckpointId());
-                    responder.reply(new LearnEndReply(Wire.error(ErrorCode.ERR_OK)));
-                })));
+                (caller, header, request, responder) -> reads.apply(Wire.gpid(request.getGpid()))
+                        .execute(Replies.guarded(responder, () -> {
+                            checkpointStore.release(request.getCheckpointId());
+                            responder.reply(new LearnEndReply(Wire.error(ErrorCode.ERR_OK)));
+                        })));
     }
 
     /** Handles a decoded request on the replica's event loop. */

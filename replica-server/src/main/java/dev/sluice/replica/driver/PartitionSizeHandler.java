@@ -1,6 +1,7 @@
 package dev.sluice.replica.driver;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
@@ -12,24 +13,28 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.Replies;
 import dev.sluice.wire.internal.PartitionSizeReply;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /** Tells the meta leader's size guard how large the rows of a primary are. */
 public final class PartitionSizeHandler {
     private PartitionSizeHandler() {}
 
-    public static void register(RpcHandlers handlers, ReplicaLookup replicas, Clock clock, Executor reads) {
+    public static void register(
+            RpcHandlers handlers, ReplicaLookup replicas, Clock clock, Function<Gpid, Executor> reads) {
         handlers.on(
                 InternalRpcs.PARTITION_SIZE,
                 Access.SERVERS,
-                (caller, header, request, responder) -> reads.execute(Replies.guarded(responder, () -> {
-                    Replica replica = replicas.find(Wire.gpid(request.getGpid()));
-                    if (replica == null || replica.view().role() != RoleName.PRIMARY) {
-                        responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_INVALID_STATE), 0, 0));
-                        return;
-                    }
-                    RowsEstimate size = RowsEstimate.of(
-                            replica.rows(), request.getCountedRowsMax(), StoredValue.expiryNow(clock.wallMs()));
-                    responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_OK), size.rows(), size.bytes()));
-                })));
+                (caller, header, request, responder) -> reads.apply(Wire.gpid(request.getGpid()))
+                        .execute(Replies.guarded(responder, () -> {
+                            Replica replica = replicas.find(Wire.gpid(request.getGpid()));
+                            if (replica == null || replica.view().role() != RoleName.PRIMARY) {
+                                responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_INVALID_STATE), 0, 0));
+                                return;
+                            }
+                            RowsEstimate size = RowsEstimate.of(
+                                    replica.rows(), request.getCountedRowsMax(), StoredValue.expiryNow(clock.wallMs()));
+                            responder.reply(
+                                    new PartitionSizeReply(Wire.error(ErrorCode.ERR_OK), size.rows(), size.bytes()));
+                        })));
     }
 }

@@ -129,6 +129,11 @@ public final class Replica {
         return roleDriver.view();
     }
 
+    /** Stops serving clients at once, until the event loop has run the tasks that are queued now, such as directives. */
+    public void fence() {
+        roleDriver.fence();
+    }
+
     public boolean isClosed() {
         return roleDriver.isClosed();
     }

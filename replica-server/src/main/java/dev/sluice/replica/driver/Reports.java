@@ -42,6 +42,13 @@ public final class Reports {
         return report;
     }
 
+    /** Builds the report of a primary that has stopped serving for the handover with that sequence number. */
+    public static ReplicaReport handedOver(Gpid gpid, long ballot, long sequence) {
+        return of(new Status(RoleName.PRIMARY, false, List.of(), List.of(), "", sequence))
+                .setGpid(Wire.gpid(gpid))
+                .setBallot(ballot);
+    }
+
     /** Builds the report of a replica that cannot be opened or created. */
     public static ReplicaReport damaged(Gpid gpid, long ballot, String message) {
         return new ReplicaReport()

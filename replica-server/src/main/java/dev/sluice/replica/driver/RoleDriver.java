@@ -12,6 +12,7 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Step;
 import dev.sluice.replica.storage.OpenedReplica;
 import dev.sluice.wire.internal.AppDescription;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ final class RoleDriver implements RoleHost {
     private volatile ReplicaView view;
     private volatile boolean closed;
     private volatile long inheritedDecree;
+    private final AtomicInteger fences = new AtomicInteger();
 
     /** @param onMember runs when the replica has become primary or secondary */
     RoleDriver(
@@ -73,7 +75,20 @@ final class RoleDriver implements RoleHost {
 
     /** Thread-safe. */
     ReplicaView view() {
-        return view;
+        // In this order: a fence ends only after the view has changed.
+        boolean isFenced = fences.get() > 0;
+        ReplicaView now = view;
+        return isFenced ? new ReplicaView(now.role(), false, now.configuration(), now.app()) : now;
+    }
+
+    /** See {@link Replica#fence}. Thread-safe. */
+    void fence() {
+        fences.incrementAndGet();
+        loop.execute(() -> {
+            if (fences.decrementAndGet() == 0 && !closed) {
+                onViewChanged.run();
+            }
+        });
     }
 
     /** The end of the log when the replica last became a secondary. Thread-safe. */

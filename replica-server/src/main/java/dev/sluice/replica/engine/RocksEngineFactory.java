@@ -116,6 +116,12 @@ public final class RocksEngineFactory implements EngineFactory {
         return settings;
     }
 
+    /** Adds background threads for the flushes and compactions that engines on a hung disk may block; 0 removes them. */
+    public void setBlockedEngines(int engines) {
+        Env.getDefault().setBackgroundThreads(options.backgroundThreads() + engines, Priority.LOW);
+        Env.getDefault().setBackgroundThreads(FLUSH_THREADS + engines, Priority.HIGH);
+    }
+
     @Override
     public long blockCacheBytesUsed() {
         try (Pin<Shared> pin = shared.tryPin()) {

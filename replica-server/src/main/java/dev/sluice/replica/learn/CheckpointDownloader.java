@@ -31,6 +31,7 @@ public final class CheckpointDownloader {
     private final int concurrentMax;
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int running;
+    private int spare;
 
     /**
      * Creates the downloader.
@@ -81,6 +82,15 @@ public final class CheckpointDownloader {
         return run.done().whenComplete((fetched, failure) -> begin(null));
     }
 
+    /** Adds slots in place of those that a hung disk may block; 0 restores the limit. Each call starts at most one queued download. */
+    public void setSpareSlots(int slots) {
+        synchronized (this) {
+            spare = Math.min(slots, concurrentMax);
+            running++;
+        }
+        begin(null);
+    }
+
     /** Queues a download, or frees a slot if {@code next} is null. Then starts a queued download if a slot is free. */
     private void begin(@Nullable Runnable next) {
         Runnable starts = null;
@@ -90,7 +100,7 @@ public final class CheckpointDownloader {
             } else {
                 waiting.addLast(next);
             }
-            if (running < concurrentMax && !waiting.isEmpty()) {
+            if (running < concurrentMax + spare && !waiting.isEmpty()) {
                 running++;
                 starts = waiting.removeFirst();
             }

@@ -2,6 +2,7 @@ package dev.sluice.replica.lifecycle;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.storage.OpenedReplica;
@@ -26,11 +27,19 @@ final class ReplicaOpener {
         this.listener = listener;
     }
 
+    /** Each disk has its share of the loops, because a loop can block in a read of its replicas' engines. */
+    private EventLoop loopOf(Gpid gpid, ReplicaDirectory directory) {
+        DataDirectories disks = services.storage().disks();
+        int perDisk = Math.max(1, loops.size() / disks.usable().size());
+        int first = disks.usable().indexOf(disks.of(directory.path())) * perDisk;
+        return loops.get((first + ((gpid.hashCode() * 0x9E3779B9) >>> 16) % perDisk) % loops.size());
+    }
+
     /** Opens a replica and passes it to {@code then} on the control loop. Blocks. */
     void open(Gpid gpid, ReplicaDirectory directory, ReplicaDirectory.Identity identity, Consumer<Replica> then)
             throws IOException {
         OpenedReplica opened = OpenedReplica.open(services.storage(), directory, gpid);
-        EventLoop loop = loops.get(Math.floorMod((gpid.hashCode() * 0x9E3779B9) >>> 16, loops.size()));
+        EventLoop loop = loopOf(gpid, directory);
         loop.execute(() -> {
             Replica replica = new Replica(
                     services,

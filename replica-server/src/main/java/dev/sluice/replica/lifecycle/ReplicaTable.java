@@ -8,6 +8,7 @@ import dev.sluice.wire.internal.PartitionDirective;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -154,6 +155,20 @@ final class ReplicaTable {
                         each.getValue().path != null && each.getValue().path.startsWith(directory.path()))
                 .count();
         return openCount + pendingCount;
+    }
+
+    /** The partitions that have a replica in the data directory, including those being created. */
+    Set<Gpid> partitionsIn(DataDirectory directory) {
+        Map<Gpid, Path> paths = new TreeMap<>();
+        damaged.forEach((gpid, replica) -> paths.put(gpid, replica.path()));
+        changes.forEach((gpid, change) -> {
+            if (change.path != null) {
+                paths.put(gpid, change.path);
+            }
+        });
+        open.forEach((gpid, replica) -> paths.put(gpid, replica.path()));
+        paths.values().removeIf(path -> !path.startsWith(directory.path()));
+        return paths.keySet();
     }
 
     void clear() {

@@ -55,6 +55,7 @@ public final class Replicas implements ReplicaLookup {
     private final ReplicaCreator newReplicas;
     private final DamagedReplicas damagedReplicas;
     private final ReplicaRemover remover;
+    private final StalledReplicas stalled;
     private final Semaphore openTurns = new Semaphore(OPEN_AT_ONCE);
     private boolean closed;
 
@@ -101,6 +102,7 @@ public final class Replicas implements ReplicaLookup {
         this.damagedReplicas =
                 new DamagedReplicas(services, control, table, opener, closer, clusterId, listener::onReport);
         this.remover = new ReplicaRemover(services.storage(), control, table, closer, garbage, listener::onRemoved);
+        this.stalled = new StalledReplicas(services.self(), table, listener::onReport);
     }
 
     @Override
@@ -137,6 +139,16 @@ public final class Replicas implements ReplicaLookup {
         return (int) table.open().stream()
                 .filter(replica -> replica.path().startsWith(directory.path()))
                 .count();
+    }
+
+    /** Control loop only. */
+    public Set<Gpid> partitionsIn(DataDirectory directory) {
+        return table.partitionsIn(directory);
+    }
+
+    /** Called on the control loop, a few times a second, while a write to the directory is stalled. */
+    public void onStalled(DataDirectory directory) {
+        stalled.onStalled(directory);
     }
 
     /** Opens all replicas found on disk. Must complete before any other call. */
@@ -205,31 +217,37 @@ public final class Replicas implements ReplicaLookup {
         if (services.format().getAsInt() < ELECTIONS_SINCE) {
             return onDisk();
         }
-        return onDisk().thenApplyAsync(
+        return gather(replica -> replica.reporter().onDisk(), Replicas::unreadable)
+                .thenApplyAsync(
                         open -> Stream.concat(
                                         open.stream(),
-                                        table.damaged().keySet().stream()
-                                                .map(gpid ->
-                                                        new ReplicaOnDisk(Wire.gpid(gpid), 0, 0, 0, 0).setFailed(true)))
+                                        table.damaged().keySet().stream().map(Replicas::unreadable))
                                 .toList(),
                         control::execute);
     }
 
+    private static ReplicaOnDisk unreadable(Gpid gpid) {
+        return new ReplicaOnDisk(Wire.gpid(gpid), 0, 0, 0, 0).setFailed(true);
+    }
+
     /** Describes the replicas that are open. */
     public CompletableFuture<List<ReplicaOnDisk>> onDisk() {
-        return gather(replica -> replica.reporter().onDisk());
+        return gather(replica -> replica.reporter().onDisk(), gpid -> null);
     }
 
     /** Collects the reports of all open replicas. */
     public CompletableFuture<List<ReplicaReport>> reports() {
-        return gather(replica -> replica.reporter().report());
+        return gather(replica -> replica.reporter().report(), gpid -> null);
     }
 
-    private <T> CompletableFuture<List<T>> gather(Function<Replica, T> question) {
+    /** Asks every open replica. {@code ifBlocked} answers for one that a stalled disk blocks; null omits it. */
+    private <T> CompletableFuture<List<T>> gather(
+            Function<Replica, T> question, Function<Gpid, @Nullable T> ifBlocked) {
         List<CompletableFuture<T>> answers = new ArrayList<>();
         for (Replica replica : table.open()) {
             CompletableFuture<T> answer = new CompletableFuture<>();
             answers.add(answer);
+            stalled.expect(replica, answer, () -> answer.complete(ifBlocked.apply(replica.gpid())));
             replica.loop().execute(() -> {
                 try {
                     answer.complete(replica.isClosed() ? null : question.apply(replica));
@@ -240,6 +258,7 @@ public final class Replicas implements ReplicaLookup {
             });
         }
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
+                .thenRun(stalled::forgetAnswered)
                 .thenApply(all -> answers.stream()
                         .map(CompletableFuture::join)
                         .filter(Objects::nonNull)
@@ -248,6 +267,7 @@ public final class Replicas implements ReplicaLookup {
 
     /** Handles the leader's directive for one partition. Control loop only. */
     public void onDirective(PartitionDirective directive) {
+        stalled.onDirective(directive);
         if (closed || table.defer(directive)) {
             return;
         }

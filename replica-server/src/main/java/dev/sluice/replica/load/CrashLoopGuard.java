@@ -6,6 +6,11 @@ import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,9 +23,13 @@ import org.slf4j.LoggerFactory;
 final class CrashLoopGuard {
     private static final Logger LOG = LoggerFactory.getLogger(CrashLoopGuard.class);
     private static final int BYTES_MAX = 32;
+    private static final long WRITE_MS_MAX = 2_000;
 
     private final FileSystem files;
     private final Path file;
+    private final Executor writer;
+    private boolean isStale;
+    private boolean isWriting;
     private int crashes;
     private int working;
 
@@ -29,7 +38,8 @@ final class CrashLoopGuard {
 
     private long newestLoadId;
 
-    CrashLoopGuard(FileSystem files, Path file) {
+    CrashLoopGuard(FileSystem files, Path file, Executor writer) {
+        this.writer = writer;
         this.files = files;
         this.file = file;
         read();
@@ -56,25 +66,74 @@ final class CrashLoopGuard {
         return crashes < 2 || allowed == 0 ? allowed : Math.max(1, allowed >> Math.min(crashes - 1, Integer.SIZE - 1));
     }
 
-    synchronized void onWorkStarted(long loadId) {
-        if (working++ == 0 || loadId > newestLoadId) {
+    void onWorkStarted(long loadId) {
+        synchronized (this) {
+            if (working++ > 0 && loadId <= newestLoadId) {
+                return;
+            }
             newestLoadId = Math.max(newestLoadId, loadId);
-            write(crashes + 1);
         }
+        store();
     }
 
-    synchronized void onWorkEnded() {
-        if (--working == 0) {
-            write(crashes);
+    void onWorkEnded() {
+        synchronized (this) {
+            if (--working > 0) {
+                return;
+            }
         }
+        store();
     }
 
     /** Resets the count once the suspect loads have ended. */
-    synchronized void reset() {
-        if (crashes > 0) {
+    void reset() {
+        synchronized (this) {
+            if (crashes == 0) {
+                return;
+            }
             crashes = 0;
-            write(working == 0 ? 0 : 1);
         }
+        store();
+    }
+
+    /** Waits only briefly for the file, whose disk may hang while the loads on other disks can run. */
+    private void store() {
+        CountDownLatch done = new CountDownLatch(1);
+        synchronized (this) {
+            isStale = true;
+            if (isWriting) {
+                return;
+            }
+            isWriting = true;
+        }
+        try {
+            writer.execute(() -> {
+                writeWhileStale();
+                done.countDown();
+            });
+            if (!done.await(WRITE_MS_MAX, TimeUnit.MILLISECONDS)) {
+                LOG.warn("{} was not written within {} ms; the bulk loads continue", file, WRITE_MS_MAX);
+            }
+        } catch (RejectedExecutionException e) {
+            // The server is shutting down, which must not count as a crash.
+            writeWhileStale();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void writeWhileStale() {
+        for (String text = nextContent(); text != null; text = nextContent()) {
+            write(text);
+        }
+    }
+
+    /** Empty if the file should be deleted; null if it is current. */
+    private synchronized @Nullable String nextContent() {
+        isWriting = isStale;
+        isStale = false;
+        int count = crashes + (working == 0 ? 0 : 1);
+        return !isWriting ? null : count == 0 ? "" : count + " " + newestLoadId;
     }
 
     private void read() {
@@ -95,12 +154,12 @@ final class CrashLoopGuard {
         }
     }
 
-    private void write(int count) {
+    private void write(String text) {
         try {
             files.delete(file);
-            if (count > 0) {
+            if (!text.isEmpty()) {
                 try (FileSystem.File created = files.create(file)) {
-                    created.write(US_ASCII.encode(count + " " + newestLoadId), 0);
+                    created.write(US_ASCII.encode(text), 0);
                 }
             }
         } catch (IOException e) {

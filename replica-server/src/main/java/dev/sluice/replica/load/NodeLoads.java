@@ -9,6 +9,7 @@ import dev.sluice.bulkload.transfer.Downloader;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.PartitionVerifier;
 import dev.sluice.bulkload.work.LoadThreads;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.fault.FaultPoints;
@@ -25,10 +26,12 @@ import java.security.PublicKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -88,7 +91,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 DownloadOptions.DEFAULTS.withLinkLocalFiles(world.config.get(LoadSettings.LINK_LOCAL_FILES)),
                 Executors.newFixedThreadPool(WORKERS, new LoadThreads("load-")),
                 Executors.newCachedThreadPool(new LoadThreads("load-fetch-")),
-                Executors.newSingleThreadExecutor(new LoadThreads("load-delete-")));
+                Executors.newFixedThreadPool(1, new LoadThreads("load-delete-")));
     }
 
     private NodeLoads(
@@ -103,6 +106,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 workers,
                 fetchers,
                 deleter,
+                fetchers,
                 List.of(workers, fetchers, deleter));
     }
 
@@ -122,6 +126,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 workers,
                 workers,
                 deleter,
+                Runnable::run,
                 List.of());
     }
 
@@ -131,11 +136,12 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
             Executor workers,
             Executor fetchers,
             Executor deleter,
+            Executor crashWriter,
             List<ExecutorService> own) {
         this.world = world;
         this.running = new RunningLoads(world.clock);
         this.publicKey = LoadSettings.publicKey(world.config);
-        this.crashGuard = new CrashLoopGuard(world.files, world.atWork);
+        this.crashGuard = new CrashLoopGuard(world.files, world.atWork, crashWriter);
         this.slots = new TransferSlots(
                 crashGuard.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
                 world.throttle.budget(),
@@ -230,6 +236,15 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         metrics.gauge("bulk_load_stalled_count", "Stalled downloads, whose slots other apps may use.", slots::stalled);
         running.register(metrics);
         counts.register(metrics);
+    }
+
+    /** Replaces the slots and threads that the replicas on hung disks may hold, so that the other disks continue to load. */
+    public void onHung(Set<Gpid> partitions) {
+        slots.reclaim(holder -> partitions.stream().anyMatch(gpid -> holder.startsWith(gpid + "@")));
+        if (workers instanceof ThreadPoolExecutor verifying && deleter instanceof ThreadPoolExecutor deleting) {
+            PoolSizes.set(verifying, WORKERS + partitions.size());
+            PoolSizes.set(deleting, 1 + partitions.size());
+        }
     }
 
     /** Serves this node's staged files to other members. */

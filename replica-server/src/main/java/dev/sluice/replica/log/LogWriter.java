@@ -1,8 +1,5 @@
 package dev.sluice.replica.log;
 
-import dev.sluice.common.time.Clock;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -20,19 +17,12 @@ public final class LogWriter implements Executor, AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 30;
     private static final long IDLE_SECONDS = 60;
     private static final int SYNC_THREADS = 16;
-    private static final long IDLE = Long.MAX_VALUE;
 
     private final ExecutorService thread;
     private final ThreadPoolExecutor syncThreads;
-    private final Clock clock;
-    /** Submission time of the running write; {@link #IDLE} if there is none. */
-    private volatile long waitingSinceMs = IDLE;
-    /** Submission times of the running fsyncs. */
-    private final Map<Thread, Long> syncingSinceMs = new ConcurrentHashMap<>();
 
     /** Threads start on demand. */
-    public LogWriter(String name, Clock clock) {
-        this.clock = clock;
+    public LogWriter(String name) {
         thread = Executors.newSingleThreadExecutor(daemons(name));
         syncThreads = new ThreadPoolExecutor(
                 SYNC_THREADS,
@@ -54,34 +44,12 @@ public final class LogWriter implements Executor, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        long handedOverMs = clock.nowMs();
-        thread.execute(() -> {
-            waitingSinceMs = handedOverMs;
-            try {
-                task.run();
-            } finally {
-                waitingSinceMs = IDLE;
-            }
-        });
+        thread.execute(task);
     }
 
     /** Runs a write that ends with an fsync. */
     public void executeSync(Runnable task) {
-        long handedOverMs = clock.nowMs();
-        syncThreads.execute(() -> {
-            syncingSinceMs.put(Thread.currentThread(), handedOverMs);
-            try {
-                task.run();
-            } finally {
-                syncingSinceMs.remove(Thread.currentThread());
-            }
-        });
-    }
-
-    /** Time since the oldest running write was submitted, including its time in the queue; 0 if idle. Thread-safe. */
-    public long waitedMs() {
-        long since = syncingSinceMs.values().stream().reduce(waitingSinceMs, Math::min);
-        return since == IDLE ? 0 : Math.max(0, clock.nowMs() - since);
+        syncThreads.execute(task);
     }
 
     /** Stops the threads after the queued tasks. Close the logs first. */

@@ -117,12 +117,8 @@ public final class SegmentedMutationLog implements MutationLog {
         return open(files, directory, options, executor, executor);
     }
 
-    /** Opens a log that is written by the threads of its disk. */
-    public static SegmentedMutationLog open(FileSystem files, Path directory, LogOptions options, LogWriter writer) {
-        return open(files, directory, options, writer, writer::executeSync);
-    }
-
-    private static SegmentedMutationLog open(
+    /** Opens a log whose writes run on {@code syncExecutor} if they end with an fsync. */
+    public static SegmentedMutationLog open(
             FileSystem files, Path directory, LogOptions options, Executor executor, Executor syncExecutor) {
         try {
             if (!files.isDirectory(directory)) {

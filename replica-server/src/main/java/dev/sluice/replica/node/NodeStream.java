@@ -140,6 +140,12 @@ public final class NodeStream implements AutoCloseable {
         /** The last measured status of the data directories. */
         List<DiskReport> disks();
 
+        /** Adds the health of the disks and of the process to a heartbeat. */
+        default void describeHealth(Beat beat) {}
+
+        /** Called with the paths of the disks that the leader bars from joining partitions. */
+        default void onBarred(List<String> paths) {}
+
         /** Empty for none. */
         default String rack() {
             return "";
@@ -388,7 +394,9 @@ public final class NodeStream implements AutoCloseable {
             return;
         }
         beatsSentAtMs.put(++beatSequence, nowMs);
-        open.send(new NodeStreamUp().setBeat(new Beat(beatSequence).setWallMs(loop.wallMs())));
+        Beat beat = new Beat(beatSequence).setWallMs(loop.wallMs());
+        node.describeHealth(beat);
+        open.send(new NodeStreamUp().setBeat(beat));
         loop.schedule(beatIntervalMs, () -> sendHeartbeat(streamGeneration));
     }
 
@@ -408,6 +416,7 @@ public final class NodeStream implements AutoCloseable {
         }
         beatsSentAtMs.keySet().removeIf(sequence -> sequence <= reply.getSequence());
         agreedClock.onHeartbeatReply(reply, leaseMs);
+        node.onBarred(reply.isSetBarred() ? reply.getBarred() : List.of());
         raiseFormat(reply.getFormat());
         reportPause = Math.max(1, Math.min(reply.getReportPause(), REPORT_PAUSE_MAX));
         if (leased && !lease.isValid()) {

@@ -9,6 +9,7 @@ import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.Lease;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Sets up the handlers for client reads and writes, and owns the open scans. */
@@ -23,7 +24,7 @@ public final class ClientHandlers implements AutoCloseable {
      * Registers all client handlers.
      *
      * @param deniesClients checked for each request; while true, requests are dropped without a reply
-     * @param reads runs reads; throws {@code RejectedExecutionException} when its queue is full
+     * @param reads returns the executor for a partition's reads, which throws {@code RejectedExecutionException} when its queue is full
      * @param writeBytesMax maximum body size of a write ({@code max_allowed_write_size})
      * @param readLatency records the latency of key lookups; scans are excluded because their size is unbounded
      */
@@ -34,7 +35,7 @@ public final class ClientHandlers implements AutoCloseable {
             Lease lease,
             Clock clock,
             HostPort self,
-            Executor reads,
+            Function<Gpid, Executor> reads,
             long writeBytesMax,
             ReadLimits readLimits,
             LatencyMeter readLatency) {

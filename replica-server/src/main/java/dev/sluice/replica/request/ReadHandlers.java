@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,7 @@ final class ReadHandlers {
     private final Admission admission;
     private final Clock clock;
     private final String server;
-    private final Executor reads;
+    private final Function<Gpid, Executor> reads;
     private final ReadLimits limits;
     private final Scans scans;
     private final LatencyMeter latency;
@@ -74,7 +75,7 @@ final class ReadHandlers {
             Admission admission,
             Clock clock,
             HostPort self,
-            Executor reads,
+            Function<Gpid, Executor> reads,
             ReadLimits limits,
             Scans scans,
             LatencyMeter latency) {
@@ -196,12 +197,12 @@ final class ReadHandlers {
         handlers.onOneWay(
                 DataRpcs.CLEAR_SCANNER,
                 Access.CLIENTS,
-                (caller, header, request, responder) -> clearScan(request.number()));
+                (caller, header, request, responder) -> clearScan(header.gpid(), request.number()));
     }
 
-    private void clearScan(long contextId) {
+    private void clearScan(Gpid gpid, long contextId) {
         try {
-            reads.execute(() -> scans.clear(contextId));
+            reads.apply(gpid).execute(() -> scans.clear(contextId));
         } catch (RejectedExecutionException e) {
             LOG.debug("scan {} is left to expire: too many reads are waiting", contextId);
         }
@@ -316,7 +317,11 @@ final class ReadHandlers {
                 && read.gate().readBytes().isExhausted(clock.nowMs())) {
             read.responder().fail(ErrorCode.ERR_BUSY);
         } else if (!perform(read, beganNanos, true)) {
-            read.submitter().submit(reads, () -> perform(read, beganNanos, false), read.responder());
+            read.submitter()
+                    .submit(
+                            reads.apply(read.replica().gpid()),
+                            () -> perform(read, beganNanos, false),
+                            read.responder());
         }
     }
 

@@ -50,7 +50,7 @@ final class ClientReads {
                 lease,
                 clock,
                 OneNode.SELF,
-                pool::add,
+                gpid -> pool::add,
                 1 << 20,
                 ReadLimits.of(config),
                 new NodeThrottle(config, node.time).reads());

@@ -55,7 +55,7 @@ final class GroupHandlersTest {
                 node.replicas,
                 new LearnerCheckpointStore(node.files, node.time, Throttle.NONE),
                 request -> parts.apply(request),
-                Runnable::run);
+                gpid -> Runnable::run);
         node.sendDirective(GPID, 3, OneNode.OTHER, List.of(OneNode.SELF));
     }
 
@@ -118,7 +118,8 @@ final class GroupHandlersTest {
                 throw GroupHandlersTest.<RuntimeException>unchecked(thrown);
             };
             Answer<LoadPartReply> answer = new Answer<>();
-            assertThatThrownBy(() -> ask(InternalRpcs.LOAD_PART, new LoadPartRequest(), answer))
+            assertThatThrownBy(
+                            () -> ask(InternalRpcs.LOAD_PART, new LoadPartRequest().setGpid(Wire.gpid(GPID)), answer))
                     .isSameAs(thrown);
             assertThat(answer.failure).isEqualTo(ErrorCode.ERR_UNKNOWN);
         }

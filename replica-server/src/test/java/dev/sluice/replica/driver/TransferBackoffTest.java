@@ -71,7 +71,7 @@ class TransferBackoffTest {
                 lease,
                 clock,
                 OneNode.SELF,
-                Runnable::run,
+                gpid -> Runnable::run,
                 1 << 20,
                 ReadLimits.of(config),
                 throttle.reads());

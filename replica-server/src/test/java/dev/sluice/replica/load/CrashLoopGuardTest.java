@@ -23,7 +23,7 @@ class CrashLoopGuardTest {
     }
 
     private CrashLoopGuard start() {
-        return new CrashLoopGuard(files, FILE);
+        return new CrashLoopGuard(files, FILE, Runnable::run);
     }
 
     /** S4.11. */

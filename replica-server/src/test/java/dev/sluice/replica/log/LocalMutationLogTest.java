@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.time.SystemClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,9 +32,11 @@ final class LocalMutationLogTest extends MutationLogContract {
     @Test
     void aLogThatWaitsForItsFsyncDelaysNoOtherLog() throws Exception {
         CompletableFuture<Void> othersWritten = new CompletableFuture<>();
-        try (LogWriter writer = new LogWriter("log-writer", new SystemClock());
-                MutationLog one = SegmentedMutationLog.open(files, parent.resolve("1"), SMALL_SEGMENTS, writer);
-                MutationLog other = SegmentedMutationLog.open(files, parent.resolve("2"), SMALL_SEGMENTS, writer)) {
+        try (LogWriter writer = new LogWriter("log-writer");
+                MutationLog one = SegmentedMutationLog.open(
+                        files, parent.resolve("1"), SMALL_SEGMENTS, writer, writer::executeSync);
+                MutationLog other = SegmentedMutationLog.open(
+                        files, parent.resolve("2"), SMALL_SEGMENTS, writer, writer::executeSync)) {
             one.append(List.of(mutation(1, 1)), true, new Outcome() {
                 @Override
                 public void onWritten() {
@@ -59,9 +60,11 @@ final class LocalMutationLogTest extends MutationLogContract {
     @Test
     void logsOfADiskShareTheirThreadsAndCompleteInOrder() {
         List<Long> endedDecrees = Collections.synchronizedList(new ArrayList<>());
-        try (LogWriter writer = new LogWriter("log-writer", new SystemClock());
-                MutationLog one = SegmentedMutationLog.open(files, parent.resolve("1"), SMALL_SEGMENTS, writer);
-                MutationLog other = SegmentedMutationLog.open(files, parent.resolve("2"), SMALL_SEGMENTS, writer)) {
+        try (LogWriter writer = new LogWriter("log-writer");
+                MutationLog one = SegmentedMutationLog.open(
+                        files, parent.resolve("1"), SMALL_SEGMENTS, writer, writer::executeSync);
+                MutationLog other = SegmentedMutationLog.open(
+                        files, parent.resolve("2"), SMALL_SEGMENTS, writer, writer::executeSync)) {
             for (long decree = 1; decree <= 200; decree++) {
                 long appended = decree;
                 one.append(List.of(mutation(decree, 1)), decree % 10 == 0, new Outcome() {

@@ -211,7 +211,8 @@ public final class AppCommands {
 
         @Option(
                 names = {"-d", "--detailed"},
-                description = "Also show app health, and what partitions without a primary are waiting for.")
+                description =
+                        "Also show app health, sick disks and servers, and what partitions without a primary are waiting for.")
         private boolean detailed;
 
         @Option(
@@ -248,6 +249,7 @@ public final class AppCommands {
             List<TextTable> tables = new ArrayList<>(List.of(
                     AppListView.detailed(apps, session.zone(), configurations).tables()));
             WaitingPartitions.describe(session.admin(), configurations).ifPresent(tables::add);
+            StorageFaults.describe(session.admin()).ifPresent(tables::add);
             session.print(json, tables.toArray(TextTable[]::new));
             return ExitCodes.DONE;
         }

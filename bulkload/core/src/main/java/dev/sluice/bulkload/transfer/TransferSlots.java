@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -118,6 +119,14 @@ public final class TransferSlots {
                 return;
             }
             reviewedAtMs = clock.nowMs();
+        }
+        grant();
+    }
+
+    /** Stops counting the slots of holders that cannot release them, because their disk hangs. */
+    public void reclaim(Predicate<String> isHung) {
+        synchronized (this) {
+            held.removeIf(ticket -> isHung.test(ticket.holder));
         }
         grant();
     }

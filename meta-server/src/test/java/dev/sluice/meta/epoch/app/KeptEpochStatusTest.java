@@ -94,7 +94,7 @@ class KeptEpochStatusTest {
         NodeView live = new NodeView(NodeLiveness.LIVE, 1, Map.of());
         ClusterView view = new ClusterView(0, new TreeMap<>(Map.of(FIRST, live, SECOND, live)));
 
-        GuardianPlan plan = new Guardian(0, LearnerAdmission.ANY, kept::findOnlyCopy)
+        GuardianPlan plan = new Guardian(0, LearnerAdmission.ANY, kept::findOnlyCopy, 2)
                 .plan(state, List.of(GPID), view, PendingChanges.NONE);
 
         assertThat(plan.configurations().isEmpty()).isEqualTo(stays);

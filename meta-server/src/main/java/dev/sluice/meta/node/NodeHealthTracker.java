@@ -1,0 +1,80 @@
+package dev.sluice.meta.node;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.meta.guardian.NodeHealth;
+import dev.sluice.meta.guardian.Sickness;
+import dev.sluice.meta.guardian.SicknessDetector;
+import dev.sluice.wire.internal.Beat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the {@link SicknessDetector} for one leader term, and logs its verdicts. Confined to the leader's event loop. */
+final class NodeHealthTracker {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeHealthTracker.class);
+
+    private final SicknessDetector detector = new SicknessDetector();
+    private final Map<HostPort, Beat> beats = new TreeMap<>();
+    private volatile Map<HostPort, NodeHealth> verdicts = Map.of();
+    private long judgedAtMs;
+
+    NodeHealthTracker(long nowMs) {
+        judgedAtMs = nowMs;
+    }
+
+    void onHeartbeat(HostPort node, Beat beat, long nowMs) {
+        if (!beat.isSetDisks()) {
+            beats.remove(node);
+        } else if (beats.put(node, beat) == null && beat.getBarredSize() > 0) {
+            detector.restore(node, beat.getBarred());
+            judge(nowMs);
+        }
+    }
+
+    void onDead(HostPort node) {
+        beats.remove(node);
+    }
+
+    void forget(HostPort node) {
+        beats.remove(node);
+        detector.forget(node);
+    }
+
+    /** Returns true if a condition has changed. */
+    boolean judge(long nowMs) {
+        List<Sickness> before = sicknesses();
+        verdicts = detector.advance(nowMs - judgedAtMs, beats);
+        judgedAtMs = nowMs;
+        Map<String, Sickness> earlier = new TreeMap<>();
+        before.forEach(sickness -> earlier.put(sickness.subject(), sickness));
+        boolean changed = false;
+        for (Sickness sickness : sicknesses()) {
+            Sickness was = earlier.remove(sickness.subject());
+            if (was == null || was.condition() != sickness.condition()) {
+                LOG.warn(
+                        "{} is {}: {}", sickness.subject(), sickness.condition().word(), sickness.evidence());
+                changed = true;
+            }
+        }
+        earlier.values().stream()
+                .filter(sickness -> beats.containsKey(sickness.node()))
+                .forEach(sickness -> LOG.info(
+                        "{} is no longer {}",
+                        sickness.subject(),
+                        sickness.condition().word()));
+        return changed || !earlier.isEmpty();
+    }
+
+    NodeHealth of(HostPort node) {
+        return verdicts.getOrDefault(node, NodeHealth.FINE);
+    }
+
+    /** Thread-safe. */
+    List<Sickness> sicknesses() {
+        return verdicts.values().stream()
+                .flatMap(health -> health.sicknesses().stream())
+                .toList();
+    }
+}

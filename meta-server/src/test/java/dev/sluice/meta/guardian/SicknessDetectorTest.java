@@ -1,0 +1,156 @@
+package dev.sluice.meta.guardian;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.wire.internal.Beat;
+import dev.sluice.wire.internal.DiskHealth;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class SicknessDetectorTest {
+    private static final long SLOW_MICROS = 200_000;
+
+    private final SicknessDetector detector = new SicknessDetector();
+    private final Map<HostPort, Beat> beats = new TreeMap<>();
+    private Map<HostPort, NodeHealth> verdicts = Map.of();
+
+    @BeforeEach
+    void fourFastServers() {
+        for (int i = 1; i <= 4; i++) {
+            beats.put(
+                    node(i),
+                    new Beat(1)
+                            .setDisks(List.of(
+                                    new DiskHealth().setPath("/a").setLatencyMicros(100),
+                                    new DiskHealth().setPath("/b").setLatencyMicros(100))));
+        }
+    }
+
+    @Test
+    void aSlowDiskIsEvictedAfterAWhileAndReadmittedLaterEachTime() {
+        for (long readmitMs : List.of(SicknessDetector.READMIT_MS, 2 * SicknessDetector.READMIT_MS)) {
+            disk(1).setLatencyMicros(SLOW_MICROS);
+            assertThat(after(SicknessDetector.SLOW_MS - 1_000)).isEmpty();
+            assertThat(after(1_000)).containsExactly("1 /a evicted");
+            assertThat(health(1).sicknesses()).noneMatch(Sickness::isOverdue);
+            after(SicknessDetector.REPLACE_MS);
+            assertThat(health(1).sicknesses()).allMatch(Sickness::isOverdue);
+            assertThat(health(1).isWhollyBarred()).isFalse();
+            disk(1).setLatencyMicros(100);
+            assertThat(after(readmitMs - 1_000)).containsExactly("1 /a recovering");
+            assertThat(after(1_000)).isEmpty();
+        }
+    }
+
+    @Test
+    void aDiskThatHoversAroundTheFloorStaysEvicted() {
+        disk(1).setLatencyMicros(51_000);
+        after(SicknessDetector.SLOW_MS);
+        disk(1).setLatencyMicros(40_000);
+        assertThat(after(600_000)).containsExactly("1 /a evicted");
+    }
+
+    @Test
+    void burstsAndLatenciesBelowTheFloorAreNoSickness() {
+        disk(2).setLatencyMicros(49_000);
+        for (int burst = 0; burst < 10; burst++) {
+            disk(1).setLatencyMicros(SLOW_MICROS);
+            assertThat(after(10_000)).isEmpty();
+            disk(1).setLatencyMicros(100);
+            after(1_000);
+        }
+    }
+
+    @Test
+    void nothingIsSickWhenAllServersAreSlowOrPaused() {
+        for (int i = 1; i <= 4; i++) {
+            disk(i).setLatencyMicros(i * SLOW_MICROS);
+            beat(i).setPausedPercent(i * 20);
+        }
+        assertThat(after(600_000)).isEmpty();
+    }
+
+    @Test
+    void severalSlowServersAreNamedButStay() {
+        disk(1).setLatencyMicros(SLOW_MICROS);
+        beat(2).setPausedPercent(50);
+        assertThat(after(600_000)).containsExactly("1 /a slow", "2  slow");
+        assertThat(health(1).barred()).isEmpty();
+    }
+
+    @Test
+    void aDiskStaysWhileATransferSaturatesIt() {
+        disk(1).setLatencyMicros(SLOW_MICROS).setReceivesTransfers(true);
+        assertThat(after(600_000)).containsExactly("1 /a slow");
+        disk(1).setReceivesTransfers(false);
+        assertThat(after(1_000)).containsExactly("1 /a evicted");
+    }
+
+    @Test
+    void theNextServerIsEvictedOnlyAfterTheLastIsReadmitted() {
+        beat(1).setPausedPercent(50);
+        assertThat(after(SicknessDetector.SLOW_MS)).containsExactly("1  evicted");
+        assertThat(health(1).isWhollyBarred()).isTrue();
+        beat(1).setPausedPercent(0);
+        disk(2).setLatencyMicros(SLOW_MICROS);
+        assertThat(after(SicknessDetector.READMIT_MS - 1_000)).containsExactly("1  recovering", "2 /a slow");
+        assertThat(after(2_000)).containsExactly("2 /a evicted");
+    }
+
+    @Test
+    void aHangIsNamedAtOnceAndAnErrorBarsNothing() {
+        disk(1).setWaitMs(8_000);
+        disk(2).setError("Input/output error");
+        assertThat(after(1_000)).containsExactly("1 /a hung", "2 /a failing");
+        assertThat(health(2).barred()).isEmpty();
+        disk(1).setWaitMs(0);
+        assertThat(after(1_000)).contains("1 /a recovering");
+    }
+
+    @Test
+    void aPauseOfTheLeaderIsNoEvidenceAndANewLeaderKeepsTheBar() {
+        detector.restore(node(1), List.of("/a", "/removed"));
+        disk(2).setLatencyMicros(SLOW_MICROS);
+        verdicts = detector.advance(3_600_000, beats);
+        assertThat(after(0)).containsExactly("1 /a recovering");
+    }
+
+    @Test
+    void theOnlyServerHasNothingToBeComparedWith() {
+        beats.keySet().retainAll(List.of(node(1)));
+        disk(1).setLatencyMicros(SLOW_MICROS);
+        assertThat(after(600_000)).isEmpty();
+    }
+
+    private List<String> after(long ms) {
+        for (long passedMs = 0; passedMs < ms; passedMs += 1_000) {
+            verdicts = detector.advance(1_000, beats);
+        }
+        return verdicts.values().stream()
+                .flatMap(health -> health.sicknesses().stream())
+                .map(each -> each.node().port() + " " + each.directory() + " "
+                        + each.condition().word())
+                .toList();
+    }
+
+    private NodeHealth health(int node) {
+        return Objects.requireNonNull(verdicts.get(node(node)));
+    }
+
+    private Beat beat(int node) {
+        return Objects.requireNonNull(beats.get(node(node)));
+    }
+
+    private DiskHealth disk(int node) {
+        return beat(node).getDisks().get(0);
+    }
+
+    private static HostPort node(int number) {
+        return new HostPort("10.0.0.1", number);
+    }
+}
