@@ -90,21 +90,23 @@ public final class HealthMonitor {
     }
 
     private void review() {
-        Set<DataDirectory> avoided = new HashSet<>();
+        Set<DataDirectory> stalled = new HashSet<>();
+        Set<DataDirectory> sick = new HashSet<>();
         Set<Gpid> hung = new HashSet<>();
         for (DiskWatch watch : watches) {
-            boolean isStalled = watch.waitMs() >= internalConstants.STALLED_WRITE_MS;
-            if (isStalled) {
+            if (watch.waitMs() >= internalConstants.STALLED_WRITE_MS) {
+                stalled.add(watch.directory());
                 replicas.onStalled(watch.directory());
             }
             if (watch.waitMs() >= internalConstants.HUNG_WRITE_MS) {
+                sick.add(watch.directory());
                 hung.addAll(replicas.partitionsIn(watch.directory()));
             }
-            if (isStalled || barred.contains(watch.directory().path().toString())) {
-                avoided.add(watch.directory());
+            if (barred.contains(watch.directory().path().toString())) {
+                sick.add(watch.directory());
             }
         }
-        disks.avoid(avoided);
+        disks.avoid(stalled, sick);
         if (hadHung || !hung.isEmpty()) {
             hungListeners.forEach(listener -> listener.accept(hung));
         }

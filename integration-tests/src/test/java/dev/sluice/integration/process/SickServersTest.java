@@ -163,14 +163,15 @@ final class SickServersTest {
     @Order(2)
     void theReplicasOfASlowDiskLeaveAndThoseOfTheOtherDisksStay() throws Exception {
         Path slow = disk(SICK, "b");
-        Set<Integer> onSlow = membersOn("b");
+        assertThat(membersOn("b")).isNotEmpty();
         Set<Integer> onFast = membersOn("c");
         disks.delay(slow, Duration.ofMillis(200));
         eventually(() -> {
             write().join();
-            assertThat(partitionsOfSickServer()).doesNotContainAnyElementsOf(onSlow);
+            // Not a fixed set: a replica may move to the disk that the hang has emptied.
+            assertThat(membersOn("b")).isEmpty();
         });
-        assertThat(partitionsOfSickServer()).containsAll(onFast);
+        assertThat(partitionsOfSickServer()).isNotEmpty().containsAll(onFast);
         requireNamed(slow.toString(), "evicted");
     }
 
@@ -260,7 +261,6 @@ final class SickServersTest {
     private Set<Integer> membersOn(String tag) {
         Set<Integer> partitions = new TreeSet<>(partitionsOfSickServer());
         partitions.removeIf(partition -> !Files.isDirectory(disk(SICK, tag).resolve(appId + "." + partition)));
-        assertThat(partitions).isNotEmpty();
         return partitions;
     }
 

@@ -39,7 +39,9 @@ public final class DataDirectories {
     /** In configuration order. */
     private final Map<DataDirectory, DiskStatus> statuses = new LinkedHashMap<>();
 
-    private volatile Set<DataDirectory> avoided = Set.of();
+    private volatile Set<DataDirectory> stalled = Set.of();
+    private volatile Set<DataDirectory> sick = Set.of();
+    private volatile Set<DataDirectory> moving = Set.of();
     private volatile DiskCheck sameDisk = directory -> {};
 
     /** Throws if a directory no longer leads to its disk. */
@@ -187,13 +189,32 @@ public final class DataDirectories {
                         + usable.stream().map(this::refusal).toList()));
     }
 
-    /** Sets the directories that are slow or hung. They get a new replica only if no other directory accepts it. */
-    public void avoid(Set<DataDirectory> directories) {
-        avoided = Set.copyOf(directories);
+    /**
+     * Sets the directories that get a new replica only if no other directory accepts it.
+     *
+     * @param stalledNow those with a write that is late
+     * @param sickNow those that are hung, or that the meta leader bars
+     */
+    public void avoid(Set<DataDirectory> stalledNow, Set<DataDirectory> sickNow) {
+        stalled = Set.copyOf(stalledNow);
+        sick = Set.copyOf(sickNow);
     }
 
     public boolean isAvoided(DataDirectory directory) {
-        return avoided.contains(directory);
+        return stalled.contains(directory) || isSick(directory);
+    }
+
+    public boolean isSick(DataDirectory directory) {
+        return sick.contains(directory);
+    }
+
+    /** Sets the directories between which a replica is being copied, which explains their latency. */
+    public void setMoving(Set<DataDirectory> directories) {
+        moving = Set.copyOf(directories);
+    }
+
+    public boolean isMoving(DataDirectory directory) {
+        return moving.contains(directory);
     }
 
     /** True if no directory accepts a new replica. */

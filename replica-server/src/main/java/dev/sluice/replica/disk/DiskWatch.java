@@ -110,7 +110,7 @@ public final class DiskWatch {
         latenciesMicros[(int) (samples % SAMPLES)] = Math.max(writes.takeMeanMicros(), waitMs * 1_000);
         latencyMicros = Arrays.stream(latenciesMicros).sorted().toArray()[SAMPLES / 2];
         waitsMs[(int) (++samples % SAMPLES)] = waitMs;
-        if (sawTransfer) {
+        if (sawTransfer || disks.isMoving(directory)) {
             sawTransfer = false;
             transferSample = samples;
         }
@@ -146,6 +146,7 @@ public final class DiskWatch {
         try {
             FileSystem.File open = file;
             if (open == null) {
+                disks.requireMounted(directory.path());
                 Path path = directory.path().resolve(PROBE);
                 open = files.exists(path) ? files.open(path) : files.create(path);
                 file = open;

@@ -131,7 +131,12 @@ public final class Replica {
 
     /** Stops serving clients at once, until the event loop has run the tasks that are queued now, such as directives. */
     public void fence() {
-        roleDriver.fence();
+        fence(CompletableFuture.completedFuture(true));
+    }
+
+    /** Like {@link #fence()}, for the tasks that are queued by the time that {@code queued} completes. */
+    public void fence(CompletableFuture<?> queued) {
+        roleDriver.fence(queued);
     }
 
     public boolean isClosed() {

@@ -12,6 +12,7 @@ import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.replication.Step;
 import dev.sluice.replica.storage.OpenedReplica;
 import dev.sluice.wire.internal.AppDescription;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -82,13 +83,13 @@ final class RoleDriver implements RoleHost {
     }
 
     /** See {@link Replica#fence}. Thread-safe. */
-    void fence() {
+    void fence(CompletableFuture<?> queued) {
         fences.incrementAndGet();
-        loop.execute(() -> {
+        var unused = queued.whenComplete((result, failure) -> loop.execute(() -> {
             if (fences.decrementAndGet() == 0 && !closed) {
                 onViewChanged.run();
             }
-        });
+        }));
     }
 
     /** The end of the log when the replica last became a secondary. Thread-safe. */

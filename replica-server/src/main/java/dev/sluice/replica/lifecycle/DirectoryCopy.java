@@ -19,6 +19,8 @@ import java.util.TreeSet;
  */
 final class DirectoryCopy {
     private static final int CHUNK_BYTES = 1 << 20;
+    /** A log's fsync can wait for all unwritten data on its disk, so the copy leaves little of it. */
+    private static final int SYNC_BYTES = 16 << 20;
 
     private final FileSystem files;
     private final Path from;
@@ -138,6 +140,9 @@ final class DirectoryCopy {
                 pace.before(bytes);
                 target.write(chunk, at);
                 at += bytes;
+                if (at % SYNC_BYTES < bytes) {
+                    target.sync();
+                }
             }
             target.sync();
         } catch (NoSuchFileException deleted) {

@@ -103,6 +103,14 @@ final class ReplicaMove {
         isCanceled = true;
     }
 
+    boolean isCanceled() {
+        return isCanceled;
+    }
+
+    Gpid gpid() {
+        return gpid;
+    }
+
     private void copyWhileServing(DiskSpaceReservations.Claim claim, int pass) throws IOException {
         DirectoryCopy.Listing listing = DirectoryCopy.list(files, source);
         parts.control()
@@ -125,7 +133,7 @@ final class ReplicaMove {
     private void throttle(int bytes) throws IOException {
         String refusal = storage.disks().refusal(target);
         if (isCanceled || replica.isClosed() || refusal != null) {
-            throw new IOException(refusal == null ? "the replica is closing" : refusal);
+            throw new IOException(refusal == null ? interruption() : refusal);
         }
         try {
             parts.throttle().acquire(bytes);
@@ -135,17 +143,22 @@ final class ReplicaMove {
         }
     }
 
+    private String interruption() {
+        return isCanceled ? "one of its disks is slow or hung, or the server is stopping" : "the replica is closing";
+    }
+
     private void close() {
         ReplicaTable table = parts.table();
         if (isCanceled || replica.isClosed() || table.isChanging(gpid)) {
-            onTargetDisk(() -> abandon("the replica is closing"));
+            onTargetDisk(() -> abandon(interruption()));
             return;
         }
         boolean isFull = route.reason() == DiskBalance.Reason.FULL;
         table.beginTransition(gpid, target, null);
         replica.loop().execute(() -> {
             if (!replica.mayMove(isFull)) {
-                parts.control().execute(() -> table.settle(gpid));
+                // A deferred handover may already be confirmed, if the disk has stalled.
+                replica.fence(CompletableFuture.runAsync(() -> table.settle(gpid), parts.control()::execute));
                 onTargetDisk(() -> abandon("the replica has become busy"));
                 return;
             }

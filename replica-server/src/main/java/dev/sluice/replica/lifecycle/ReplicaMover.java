@@ -13,15 +13,20 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Moves replicas between the data directories of a node, one at a time, as {@link DiskBalance} allows. Confined to the control loop. */
+/**
+ * Moves replicas between the data directories of a node, one at a time, as {@link DiskBalance} allows. A move whose disk becomes sick is
+ * canceled, and the next one does not wait for its end. Confined to the control loop.
+ */
 public final class ReplicaMover {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaMover.class);
     /** The format version from which the leader renews the ballot of a replica that has moved. */
@@ -41,9 +46,11 @@ public final class ReplicaMover {
     /** The routes of the previous tick. Disks are measured at different times, so a route has to appear twice. */
     private List<Pair> seen = List.of();
 
-    private boolean isBusy;
+    /** The pairs with a move that is being prepared or has not ended. */
+    private final Set<Pair> busy = new HashSet<>();
+
+    private final Map<Pair, ReplicaMove> moves = new ConcurrentHashMap<>();
     private volatile boolean isStopped;
-    private volatile @Nullable ReplicaMove current;
 
     private record Pair(DataDirectory from, DataDirectory to) {
         static Pair of(Route route) {
@@ -63,14 +70,23 @@ public final class ReplicaMover {
 
     /** Starts a move if one is due. Call it about as often as the disks are measured. */
     public void onTick() {
-        if (isBusy || isStopped || format.getAsInt() < SINCE) {
+        moves.forEach((pair, move) -> {
+            if (isSick(pair) && !move.isCanceled()) {
+                move.cancel();
+                restsUntilMs.remove(move.gpid());
+            }
+        });
+        announceMoves();
+        if (!busy.stream().allMatch(this::isSick) || isStopped || format.getAsInt() < SINCE) {
             return;
         }
         long nowMs = control.nowMs();
         restsUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         skippedUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         List<DiskStatus> working = disks.statuses().stream()
-                .filter(disk -> disk.capacityBytes() > 0 && !disks.isUnusable(disk.directory()))
+                .filter(disk -> disk.capacityBytes() > 0
+                        && !disks.isUnusable(disk.directory())
+                        && !disks.isAvoided(disk.directory()))
                 .toList();
         List<Route> routes = balance.routes(
                 working,
@@ -82,7 +98,7 @@ public final class ReplicaMover {
         for (Route route : routes) {
             List<Replica> movable = movable(route);
             if (before.contains(Pair.of(route)) && !skippedUntilMs.containsKey(Pair.of(route)) && !movable.isEmpty()) {
-                isBusy = true;
+                busy.add(Pair.of(route));
                 parts.storage().maintenance(route.from().path()).execute(() -> {
                     Optional<Candidate> chosen = choose(route, movable);
                     control.execute(() -> start(route, chosen));
@@ -95,10 +111,19 @@ public final class ReplicaMover {
     /** Starts no further moves, and cancels the current one. Thread-safe. */
     public void stop() {
         isStopped = true;
-        ReplicaMove move = current;
-        if (move != null) {
-            move.cancel();
-        }
+        moves.values().forEach(ReplicaMove::cancel);
+    }
+
+    private boolean isSick(Pair pair) {
+        return disks.isSick(pair.from()) || disks.isSick(pair.to());
+    }
+
+    private void announceMoves() {
+        Set<DataDirectory> moving = new HashSet<>();
+        moves.keySet().stream()
+                .filter(pair -> !isSick(pair))
+                .forEach(pair -> moving.addAll(List.of(pair.from(), pair.to())));
+        disks.setMoving(moving);
     }
 
     /** Spreads each app over the disks, and prefers secondaries, which serve no reads. */
@@ -144,21 +169,23 @@ public final class ReplicaMover {
     }
 
     private void start(Route route, Optional<Candidate> chosen) {
-        if (chosen.isEmpty() || isStopped) {
+        if (chosen.isEmpty() || isStopped || isSick(Pair.of(route))) {
             onEnded(route, false);
             return;
         }
         Replica replica = chosen.get().replica();
         restsUntilMs.put(replica.gpid(), control.nowMs() + REST_MS);
         ReplicaMove move = new ReplicaMove(parts, replica, route);
-        current = move;
+        moves.put(Pair.of(route), move);
+        announceMoves();
         var unused = move.start(chosen.get().bytes())
                 .thenAcceptAsync(hasMoved -> onEnded(route, hasMoved), control::execute);
     }
 
     private void onEnded(Route route, boolean hasMoved) {
-        isBusy = false;
-        current = null;
+        busy.remove(Pair.of(route));
+        moves.remove(Pair.of(route));
+        announceMoves();
         seen = List.of();
         if (!hasMoved) {
             skippedUntilMs.put(Pair.of(route), control.nowMs() + RETRY_MS);

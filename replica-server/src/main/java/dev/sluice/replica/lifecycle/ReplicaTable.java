@@ -10,8 +10,10 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -157,18 +159,18 @@ final class ReplicaTable {
         return openCount + pendingCount;
     }
 
-    /** The partitions that have a replica in the data directory, including those being created. */
+    /** The partitions that have a replica in the data directory, including those being created there or completing a move to or from it. */
     Set<Gpid> partitionsIn(DataDirectory directory) {
-        Map<Gpid, Path> paths = new TreeMap<>();
-        damaged.forEach((gpid, replica) -> paths.put(gpid, replica.path()));
-        changes.forEach((gpid, change) -> {
-            if (change.path != null) {
-                paths.put(gpid, change.path);
+        Set<Gpid> partitions = new TreeSet<>();
+        BiConsumer<Gpid, @Nullable Path> add = (gpid, path) -> {
+            if (path != null && path.startsWith(directory.path())) {
+                partitions.add(gpid);
             }
-        });
-        open.forEach((gpid, replica) -> paths.put(gpid, replica.path()));
-        paths.values().removeIf(path -> !path.startsWith(directory.path()));
-        return paths.keySet();
+        };
+        damaged.forEach((gpid, replica) -> add.accept(gpid, replica.path()));
+        changes.forEach((gpid, change) -> add.accept(gpid, change.path));
+        open.forEach((gpid, replica) -> add.accept(gpid, replica.path()));
+        return partitions;
     }
 
     void clear() {

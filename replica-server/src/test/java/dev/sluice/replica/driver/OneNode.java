@@ -113,6 +113,9 @@ public final class OneNode implements Replicas.Listener {
 
     /** Runs blocking disk I/O. */
     public Executor maintenance = time::execute;
+    /** Blocking I/O on this disk never starts. */
+    @Nullable
+    public DataDirectory hung;
 
     /** How long the transfer throttle makes scrubs wait; 0 lets them pass. */
     public long throttleWaitMs;
@@ -172,7 +175,11 @@ public final class OneNode implements Replicas.Listener {
                 disks,
                 new DamagedReads(engines),
                 directory -> SegmentedMutationLog.open(files, directory, LogOptions.DEFAULT, time::execute),
-                path -> task -> maintenance.execute(task),
+                path -> task -> {
+                    if (hung == null || !path.startsWith(hung.path())) {
+                        maintenance.execute(task);
+                    }
+                },
                 path -> task -> maintenance.execute(task),
                 new CorruptionTracker(time),
                 gpid -> onEndReaders.run());

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,6 +87,56 @@ class ReplicaMoverTest {
         fill(DISK2.path().resolve("others"), 9_000_000);
         tick(20);
         assertThat(node.replicas.countIn(DISK2)).isZero();
+    }
+
+    @Test
+    void aSickDiskReceivesNothingUntilItHasRecovered() throws IOException {
+        start(2);
+        node.disks.avoid(Set.of(), Set.of(DISK2));
+        tick(20);
+        assertThat(node.replicas.countIn(DISK2)).isZero();
+
+        node.disks.avoid(Set.of(), Set.of());
+        tick(2);
+        assertThat(List.of(DISK1, DISK2)).allMatch(node.disks::isMoving);
+        tick(20);
+        assertThat(node.replicas.countIn(DISK2)).isOne();
+        assertThat(List.of(DISK1, DISK2)).noneMatch(node.disks::isMoving);
+    }
+
+    @Test
+    void aMoveToAHungDiskDoesNotDelayTheMoveToAnother() throws IOException {
+        DataDirectory third = new DataDirectory("three", Path.of("/disk3"));
+        start(1);
+        node.files.setCapacityBytes(third.path(), 5_000_000);
+        node.restart(false, false, DISK1, DISK2, third);
+        node.sendDirective(P, 3, SELF, List.of());
+        mover = node.replicas.newMover(Throttle.NONE);
+        fill(DISK1.path().resolve("others"), 8_700_000);
+        node.hung = DISK2;
+        tick(10);
+        assertThat(node.replicas.countIn(DISK1)).isOne();
+
+        node.disks.avoid(Set.of(DISK2), Set.of(DISK2));
+        tick(10);
+
+        assertThat(node.replicas.countIn(third)).isOne();
+        assertThat(node.disks.usable()).noneMatch(node.disks::isMoving);
+        assertServes(4, "before");
+    }
+
+    /** Otherwise the meta leader would not replace a member that waits for the hung disk. */
+    @Test
+    void aReplicaThatIsClosedForAMoveDependsOnBothDisks() throws IOException {
+        start(1);
+        fill(DISK1.path().resolve("others"), 8_700_000);
+        tick(2);
+        node.hung = DISK1;
+        tick(5);
+
+        assertThat(node.replica(P).isClosed()).isTrue();
+        assertThat(node.replicas.partitionsIn(DISK1)).containsExactly(P);
+        assertThat(node.replicas.partitionsIn(DISK2)).containsExactly(P);
     }
 
     /** Fails one disk operation of the move, or loses power at it. */
