@@ -193,7 +193,7 @@ public final class ReplicaServer implements AutoCloseable {
                 disks.usable().get(0).path().resolve("loads-at-work"))));
         DiskThreads diskThreads =
                 closeOnShutdown(new DiskThreads(disks, files, config, Integer.toString(address.port()), clock));
-
+        identity.raiseFormatOn(closeOnShutdown(new BoundedThreadPool("replica-identity-" + address.port(), 1, 1)));
         BoundedThreadPool compacting = closeOnShutdown(new BoundedThreadPool(
                 "replica-compact-" + address.port(), config.get(ReplicaOptions.COMPACTIONS_MAX), Integer.MAX_VALUE));
         BoundedThreadPool learning = closeOnShutdown(new BoundedThreadPool(

@@ -53,7 +53,7 @@ final class SickMembers {
     /** True if the member is late because the primary's disk stalls, or because both disks do. Removing it would not help. */
     boolean excuses(HostPort secondary) {
         HostPort primary = members.get(0);
-        return contains(primary) && isHung(primary)
+        return (contains(primary) && isHung(primary))
                 ? !isHung(secondary)
                 : view.health(secondary).waitMs(gpid) > 0 && !isFaster(primary, secondary);
     }
@@ -69,7 +69,9 @@ final class SickMembers {
         return !view.health(node).isBarred(gpid) || (members.size() < stayingMin && !isHung(node));
     }
 
-    private boolean isFaster(HostPort one, HostPort other) {
-        return ALIKE_TIMES * view.health(one).waitMs(gpid) <= view.health(other).waitMs(gpid) && !isHung(one);
+    private boolean isFaster(HostPort candidate, HostPort than) {
+        return ALIKE_TIMES * view.health(candidate).waitMs(gpid)
+                        <= view.health(than).waitMs(gpid)
+                && !isHung(candidate);
     }
 }

@@ -21,6 +21,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +43,7 @@ public final class NodeIdentity {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FILE = "node.json";
     private static final int PATHS_SINCE = 8;
+    private static final long RAISE_MS_MAX = 1_000;
 
     private final FileSystem files;
     /** The id of each directory, which stays with the disk wherever it is mounted. */
@@ -51,6 +58,8 @@ public final class NodeIdentity {
     private final long incarnation;
     private volatile String clusterId;
     private volatile int format;
+    private volatile Executor writer = Runnable::run;
+    private @Nullable Future<?> raising;
 
     private NodeIdentity(
             FileSystem files,
@@ -234,12 +243,39 @@ public final class NodeIdentity {
         }
     }
 
-    /** Persists a higher format version. */
+    /** Sets the thread that persists a higher format version, so that a hung disk does not stop the heartbeats. */
+    public void raiseFormatOn(Executor executor) {
+        writer = executor;
+    }
+
+    /** Persists a higher format version. If that takes long, this throws, and the version takes effect when the write ends. */
     void raiseFormat(int raised) throws IOException {
-        if (raised > format) {
-            write(clusterId, raised);
-            format = raised;
-            LOG.info("Now writing format version {}: earlier releases can no longer open this data", raised);
+        if (raised <= format) {
+            return;
+        }
+        String late = FILE + " has not been written to all of " + directories.keySet() + "; a disk is slow or hung";
+        if (raising != null && !raising.isDone()) {
+            throw new IOException(late);
+        }
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            if (raised > format) {
+                write(clusterId, raised);
+                format = raised;
+                LOG.info("Now writing format version {}: earlier releases can no longer open this data", raised);
+            }
+            return true;
+        });
+        raising = task;
+        writer.execute(task);
+        try {
+            task.get(RAISE_MS_MAX, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+        } catch (TimeoutException e) {
+            throw new IOException(late, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the server is shutting down", e);
         }
     }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -73,6 +74,23 @@ class NodeIdentityTest {
         assertThat(raised.format()).isEqualTo(1);
         raised.raiseFormat(2);
         raised.raiseFormat(1);
+        assertThat(begin(200, TWO).format()).isEqualTo(2);
+    }
+
+    @Test
+    void aHungDiskDelaysAHigherFormatVersionButNotTheCaller() throws IOException {
+        NodeIdentity identity = begin(100, ONE, TWO);
+        List<Runnable> blocked = new ArrayList<>();
+        identity.raiseFormatOn(blocked::add);
+
+        for (int heartbeat = 0; heartbeat < 3; heartbeat++) {
+            assertThatThrownBy(() -> identity.raiseFormat(2)).hasMessageContaining("a disk is slow or hung");
+        }
+        assertThat(identity.format()).isEqualTo(1);
+        assertThat(blocked).hasSize(1);
+
+        blocked.get(0).run();
+        assertThat(identity.format()).isEqualTo(2);
         assertThat(begin(200, TWO).format()).isEqualTo(2);
     }
 
