@@ -106,8 +106,13 @@ public final class NodeRestartPlanner {
         return ReplicaRanking.mostComplete(holders, partition.gpid(), view)
                 .map(best -> withSoleMember(now, best))
                 .orElseGet(() -> others.isEmpty()
-                        ? withSoleMember(now, suspects.get(0))
+                        ? withoutCopy(now, suspects.get(0))
                         : withMembers(now, others, others, partition, view));
+    }
+
+    /** Leaves the first ballot, under which a server creates an empty replica even if one of its disks is missing. */
+    private static Configuration withoutCopy(Configuration now, HostPort primary) {
+        return now.ballot().number() == 1 ? now.next(primary, List.of()) : withSoleMember(now, primary);
     }
 
     private static Configuration withSoleMember(Configuration now, HostPort primary) {
