@@ -4,6 +4,7 @@ import static dev.sluice.integration.simulation.Operator.ok;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredValue;
@@ -13,7 +14,9 @@ import dev.sluice.meta.state.Partition;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.testing.Effort;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -66,6 +69,49 @@ final class ReplacedAppsTest {
     }
 
     @Test
+    void writesAreHeldWhileTheJournalMayStillCommitTheReplacement() {
+        Operator operator = withNewApp(4);
+        List<ErrorCode> outcomes = new ArrayList<>();
+        Replica primary = operator.scenario.replica(operator.primary(), new Gpid(Scenario.APP_ID, 0));
+        operator.cluster.journals().doubtNextProposal(1_000);
+        operator.cluster
+                .world()
+                .time()
+                .schedule(500, () -> primary.write(List.of(LATE), (decree, error) -> outcomes.add(error)));
+
+        operator.replace(NEW, Scenario.APP, false);
+        operator.scenario.run(2_000);
+
+        assertThat(operator.app().isAvailable()).isFalse();
+        assertThat(outcomes).containsExactly(ErrorCode.ERR_INVALID_STATE);
+    }
+
+    /** Clients that know of the replacement must not write to a primary that does not know of it yet. */
+    @Test
+    void noWriteIsAcknowledgedAfterAForcedReplacement() {
+        Operator operator = withNewApp(5);
+        List<ErrorCode> outcomes = new ArrayList<>();
+        Replica primary = operator.scenario.replica(operator.primary(), new Gpid(Scenario.APP_ID, 0));
+        HostPort leader = operator.scenario.leader().address();
+        operator.cluster.journals().doubtNextProposal(500);
+        operator.cluster
+                .world()
+                .time()
+                .schedule(
+                        400,
+                        () -> operator.cluster
+                                .nodes()
+                                .forEach(node -> operator.cluster.network().block(leader, node.address())));
+
+        operator.replace(NEW, Scenario.APP, true);
+        assertThat(operator.app().isAvailable()).isFalse();
+        primary.write(List.of(LATE), (decree, error) -> outcomes.add(error));
+        operator.scenario.run(200);
+
+        assertThat(outcomes).containsExactly(ErrorCode.ERR_INVALID_STATE);
+    }
+
+    @Test
     void aWriteIsRememberedAfterEveryServerHasLostItsDiskInTurn() {
         Operator operator = withNewApp(1);
         operator.scenario.put("late", StoredValue.NEVER);
@@ -88,14 +134,13 @@ final class ReplacedAppsTest {
         HostPort ofNewApp =
                 operator.state().partitionsOf(Scenario.APP_ID + 1).get(0).primary();
         Partition written = operator.state().partitionsOf(Scenario.APP_ID).stream()
-                .filter(partition -> !ofNewApp.equals(partition.primary()))
+                .filter(partition -> !Objects.equals(ofNewApp, partition.primary()))
                 .findFirst()
                 .orElseThrow();
-        operator.scenario
-                .replica(written.primary(), written.gpid())
-                .write(List.of(LATE), (decree, error) -> ok(error.name()));
+        HostPort silent = Objects.requireNonNull(written.primary());
+        operator.scenario.replica(silent, written.gpid()).write(List.of(LATE), (decree, error) -> ok(error.name()));
         operator.scenario.run(200);
-        operator.cluster.node(written.primary()).losePower();
+        operator.cluster.node(silent).losePower();
 
         assertThat(operator.replace(NEW, Scenario.APP, false)).isNotEqualTo(Operator.OK);
         operator.scenario.run(5_000);

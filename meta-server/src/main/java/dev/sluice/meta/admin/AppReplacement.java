@@ -66,10 +66,11 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care) 
         if (leader.clock().awaitsHeartbeat()) {
             return Decision.reply(new Outcome(later, 0));
         }
+        // Even if forced: a primary that learns of the drop late must not acknowledge writes after the reply.
+        if (hold == null || !hold.covers(replaced.id())) {
+            return Decision.reply(new Outcome(later, replaced.id()));
+        }
         if (!request.isForce()) {
-            if (hold == null || !hold.covers(replaced.id())) {
-                return Decision.reply(new Outcome(later, replaced.id()));
-            }
             Optional<String> writes = findWrites(app, replaced, hold);
             if (writes.isPresent()) {
                 return refuse(ErrorCode.ERR_INVALID_STATE, writes.get());

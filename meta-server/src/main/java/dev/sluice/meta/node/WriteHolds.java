@@ -4,6 +4,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -25,6 +26,7 @@ public final class WriteHolds implements ReportListener {
     /** How long the primaries may take to confirm a hold. Clients' writes wait meanwhile. */
     private static final long WAIT_MS = 2_000;
 
+    private static final long RETRY_MS = 100;
     private static final int ID_BITS = 32;
 
     private final EventLoop loop;
@@ -72,14 +74,14 @@ public final class WriteHolds implements ReportListener {
     }
 
     /**
-     * Holds the app's writes until {@code action} has completed. The action starts when all primaries have confirmed, or the wait is over.
-     * Thread-safe.
+     * Holds the app's writes until {@code action} has completed and the outcome of its commands is known. The action starts when all
+     * primaries have confirmed, or the wait is over. Thread-safe.
      */
     public <R> CompletableFuture<R> during(int appId, Function<Hold, CompletableFuture<R>> action) {
         return CompletableFuture.supplyAsync(() -> begin(appId), loop::execute)
                 .thenCompose(hold -> hold.settled
                         .thenCompose(action)
-                        .whenCompleteAsync((result, failure) -> end(appId, hold), loop::execute));
+                        .whenCompleteAsync((result, failure) -> endWhenDecided(appId, hold), loop::execute));
     }
 
     private Hold begin(int appId) {
@@ -90,9 +92,16 @@ public final class WriteHolds implements ReportListener {
         return hold;
     }
 
-    private void end(int appId, Hold hold) {
-        holds.remove(appId, hold);
-        refresh.accept(partitionsOf(appId));
+    /** The entry of a failed command may still be committed. A later command is answered only once that is known. */
+    private void endWhenDecided(int appId, Hold hold) {
+        var unused = leader.submit((state, wallMs) -> Decision.reply(true)).whenComplete((done, failure) -> {
+            if (failure == null) {
+                holds.remove(appId, hold);
+                refresh.accept(partitionsOf(appId));
+            } else if (hold.covers(appId)) {
+                loop.schedule(RETRY_MS, () -> endWhenDecided(appId, hold));
+            }
+        });
     }
 
     private List<Gpid> partitionsOf(int appId) {

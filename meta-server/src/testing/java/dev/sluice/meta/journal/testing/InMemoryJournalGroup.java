@@ -59,6 +59,8 @@ public final class InMemoryJournalGroup {
     private long elections;
     private long imagesSent;
     private boolean leaseIsChecked = true;
+    private long doubtMs;
+    private long commitsResumeAtMs = Long.MIN_VALUE;
 
     /**
      * The lease and election timing.
@@ -146,6 +148,11 @@ public final class InMemoryJournalGroup {
     /** Injects a bug: every member that believes that it leads claims a valid lease, and an isolated leader notices as late as possible. */
     public void disableLeaseCheck() {
         leaseIsChecked = false;
+    }
+
+    /** Reports the outcome of the next proposal as unknown, and commits it {@code ms} later. The leader keeps leading. */
+    public void doubtNextProposal(long ms) {
+        doubtMs = ms;
     }
 
     /** The member that leads now, if there is one. */
@@ -254,7 +261,7 @@ public final class InMemoryJournalGroup {
     }
 
     private void commit() {
-        if (inFlight.isEmpty() || leader < 0) {
+        if (inFlight.isEmpty() || leader < 0 || time.nowMs() < commitsResumeAtMs) {
             return;
         }
         List<InFlight> now = List.copyOf(inFlight);
@@ -353,6 +360,11 @@ public final class InMemoryJournalGroup {
             InFlight proposed = new InFlight(new Entry(leadsIn, entry.clone()), new CompletableFuture<>());
             if (leader == index && leadsIn == term) {
                 inFlight.add(proposed);
+                if (doubtMs > 0) {
+                    commitsResumeAtMs = time.nowMs() + doubtMs;
+                    doubtMs = 0;
+                    proposed.outcome().complete(new ProposeOutcome.Unknown(new IllegalStateException("no reply")));
+                }
                 time.schedule(1 + chance.nextInt(5), () -> {
                     if (leader == index && reach.isRunning(index) && reachesMajority(index)) {
                         commit();
